@@ -297,7 +297,8 @@ class Job {
       SKEP_ASSIGN_OR_RETURN(
           const table::SourceFile merged,
           MergeDeletes(fs_, files, path, installer_->scratch_dir(), merge_, task.poll));
-      SKEP_RETURN_IF_ERROR(VerifyOutput(fs_, merged, valid, task.poll));
+      SKEP_ASSIGN_OR_RETURN(const KeyDigest written, WrittenEvents(fs_, merged, task.poll));
+      SKEP_RETURN_IF_ERROR(VerifyOutput(path, written, valid));
       SKEP_ASSIGN_OR_RETURN(one, SurveyFile(fs_, merged, merge_.write_ids, task.poll));
     }
     return task.deliver([this, &files, one = std::move(one)]() mutable {
@@ -399,38 +400,49 @@ class Job {
     return absl::OkStatus();
   }
 
-  // Delete files have been verified by GatherDeletes.
-  absl::Status Verify() {
-    std::vector<std::pair<int32_t, KeyDigest>> expected(plan_.buckets.size());
-    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) -> absl::Status {
-      const int32_t bucket = BucketOf(task);
-      SKEP_ASSIGN_OR_RETURN(const KeyDigest digest,
-                            ExpectedEvents(fs_,
-                                           inputs_->buckets.at(bucket).inserts,
-                                           rows_.DeletesOf(bucket),
-                                           merge_.write_ids,
-                                           task.poll));
-      expected[task.index] = {bucket, digest};
+  absl::StatusOr<KeyDigest> ExpectedRows(const Task& task) {
+    const int32_t bucket = BucketOf(task);
+    return ExpectedEvents(fs_,
+                          inputs_->buckets.at(bucket).inserts,
+                          rows_.DeletesOf(bucket),
+                          merge_.write_ids,
+                          task.poll);
+  }
+
+  absl::StatusOr<KeyDigest> ReadBack(int32_t bucket, const Task& task) {
+    table::SourceFile file{.path = rows_.PathOf(bucket), .bucket = bucket};
+    SKEP_ASSIGN_OR_RETURN(const KeyDigest written, WrittenEvents(fs_, file, task.poll));
+    if (written.count == 0) return written;
+    SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
+    SKEP_RETURN_IF_ERROR(task.deliver([this, file] {
+      NoteChecksum(insert_output(), file.path, *file.tail);
       return absl::OkStatus();
     }));
-    if (plan_.type == CompactionType::kRebalance) {
-      int64_t live = 0;
-      for (const auto& [bucket, digest] : std::exchange(expected, {})) live += digest.count;
-      for (int32_t bucket = 0; bucket < rows_.rebalancing.buckets; ++bucket) {
-        expected.emplace_back(bucket, KeyDigest::Of(rows_.rebalancing.RowsOf(bucket, live)));
-      }
-    }
-    SKEP_RETURN_IF_ERROR(runner_.Run(expected.size(), [&](const Task& task) -> absl::Status {
-      const auto& [bucket, digest] = expected[task.index];
-      table::SourceFile file{.path = rows_.PathOf(bucket), .bucket = bucket};
-      SKEP_RETURN_IF_ERROR(VerifyOutput(fs_, file, digest, task.poll));
-      if (digest.count == 0) return absl::OkStatus();
-      SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
-      return task.deliver([this, file] {
-        NoteChecksum(insert_output(), file.path, *file.tail);
-        return absl::OkStatus();
-      });
+    return written;
+  }
+
+  // Delete files have been verified by GatherDeletes.
+  absl::Status Verify() {
+    const bool rebalances = plan_.type == CompactionType::kRebalance;
+    const size_t inputs = plan_.buckets.size();
+    const size_t outputs = rebalances ? rows_.rebalancing.buckets : inputs;
+    const auto bucket_of = [&](size_t output) {
+      return rebalances ? static_cast<int32_t>(output) : plan_.buckets[output].bucket;
+    };
+    std::vector<KeyDigest> digests(inputs + outputs);
+    SKEP_RETURN_IF_ERROR(runner_.Run(digests.size(), [&](const Task& task) -> absl::Status {
+      const size_t i = task.index;
+      SKEP_ASSIGN_OR_RETURN(
+          digests[i], i < inputs ? ExpectedRows(task) : ReadBack(bucket_of(i - inputs), task));
+      return absl::OkStatus();
     }));
+    int64_t live = 0;
+    for (size_t i = 0; i < inputs; ++i) live += digests[i].count;
+    for (size_t i = 0; i < outputs; ++i) {
+      const KeyDigest expected =
+          rebalances ? KeyDigest::Of(rows_.rebalancing.RowsOf(bucket_of(i), live)) : digests[i];
+      SKEP_RETURN_IF_ERROR(VerifyOutput(rows_.PathOf(bucket_of(i)), digests[inputs + i], expected));
+    }
     Step(kStepVerified);
     return absl::OkStatus();
   }

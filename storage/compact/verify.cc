@@ -104,25 +104,29 @@ absl::StatusOr<KeyDigest> ExpectedEvents(fs::FileSystem& fs,
   return expected;
 }
 
-absl::Status VerifyOutput(fs::FileSystem& fs,
-                          const table::SourceFile& output,
-                          const KeyDigest& expected,
-                          const Action& poll) {
+absl::StatusOr<KeyDigest> WrittenEvents(fs::FileSystem& fs,
+                                        const table::SourceFile& output,
+                                        const Action& poll) {
   const std::string& path = output.path;
-  if (expected.count == 0) {
-    const absl::Status present = fs.Stat(path).status();
-    if (present.ok()) return Wrong(path, "should not be there");
-    return absl::IsNotFound(present) ? absl::OkStatus() : present;
-  }
+  const absl::Status present = fs.Stat(path).status();
+  if (absl::IsNotFound(present)) return KeyDigest();
+  SKEP_RETURN_IF_ERROR(present);
   absl::Status polled;
   const auto found = DigestOfFile(fs, output, [&] { return polled = poll(); });
   SKEP_RETURN_IF_ERROR(polled);
   if (!found.ok()) return Wrong(path, "cannot be read: " + MessageOf(found.status()));
-  if (found->count != expected.count) {
+  if (found->count == 0) return Wrong(path, "should not be there");
+  return *found;
+}
+
+absl::Status VerifyOutput(const std::string& path,
+                          const KeyDigest& written,
+                          const KeyDigest& expected) {
+  if (written.count != expected.count) {
     return Wrong(
-        path, fmt::format("has {} events where the inputs have {}", found->count, expected.count));
+        path, fmt::format("has {} events where the inputs have {}", written.count, expected.count));
   }
-  return *found == expected ? absl::OkStatus() : Wrong(path, "has other row ids than the inputs");
+  return written == expected ? absl::OkStatus() : Wrong(path, "has other row ids than the inputs");
 }
 
 }  // namespace skep::compact

@@ -3,6 +3,7 @@
 // The check of an output before it is installed. Its row ids are read back and compared with what
 // the inputs call for, which is worked out without the stripe plan or the merge.
 
+#include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -19,12 +20,16 @@ absl::StatusOr<KeyDigest> ExpectedEvents(fs::FileSystem& fs,
                                          const WriteIdSnapshot& write_ids,
                                          const Action& poll);
 
-// The file holds exactly the expected events, in order, all of its bucket and of its directory's
-// kind; where none are expected there is no file. Errors: kInternal naming the file and what is
-// wrong with it; those of `poll`.
-absl::Status VerifyOutput(fs::FileSystem& fs,
-                          const table::SourceFile& output,
-                          const KeyDigest& expected,
-                          const Action& poll);
+// The events of an output; none if there is no file. They must be in order, and all of its bucket
+// and of its directory's kind. Errors: kInternal naming the file and what is wrong; those of
+// `poll`.
+absl::StatusOr<KeyDigest> WrittenEvents(fs::FileSystem& fs,
+                                        const table::SourceFile& output,
+                                        const Action& poll);
+
+// Errors: kInternal naming the file.
+absl::Status VerifyOutput(const std::string& path,
+                          const KeyDigest& written,
+                          const KeyDigest& expected);
 
 }  // namespace skep::compact

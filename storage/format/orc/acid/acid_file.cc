@@ -292,42 +292,32 @@ absl::Status AcidFile::Write(std::string_view bytes) {
 absl::Status AcidFile::EndStripe() {
   if (stripe_.rows() == 0) return absl::OkStatus();
   if (cutter_ != nullptr) cutter_->Flush();
-  if (sink_) return EmitStripe();
-  if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
-  share_.Release();
-  const uint64_t offset = offset_;
-  SKEP_ASSIGN_OR_RETURN(FinishedStripe stripe,
-                        stripe_.End([&](std::string_view bytes) { return Write(bytes); }));
-  stripe.lengths.offset = offset;
-  tail_.stripes.push_back(stripe.lengths);
-  tail_.stripe_statistics.push_back(std::move(stripe.statistics));
-  key_index_.push_back(last_in_stripe_);
-  return absl::OkStatus();
-}
-
-absl::Status AcidFile::EmitStripe() {
   share_.Release();
   auto encoded = std::make_shared<EncodedStripe>();
   encoded->first = first_in_stripe_;
   encoded->last = last_in_stripe_;
-  const auto collect = [&](std::string_view bytes) {
-    encoded->bytes.emplace_back(bytes);
-    return absl::OkStatus();
-  };
-  SKEP_ASSIGN_OR_RETURN(encoded->finished, stripe_.End(collect));
-  return sink_(std::move(encoded));
+  SKEP_ASSIGN_OR_RETURN(encoded->finished, stripe_.End());
+  return sink_ ? sink_(std::move(encoded)) : WriteStripe(*encoded);
 }
 
 absl::Status AcidFile::AppendStripe(const EncodedStripe& stripe) {
   SKEP_RETURN_IF_ERROR(EndStripe());
   const auto rows = static_cast<int64_t>(stripe.finished.lengths.rows);
   SKEP_RETURN_IF_ERROR(events_.CheckInserts(stripe.first, stripe.last, rows, path_));
+  rows_ += rows;
+  return WriteStripe(stripe);
+}
+
+absl::Status AcidFile::WriteStripe(const EncodedStripe& stripe) {
   if (offset_ == 0) SKEP_RETURN_IF_ERROR(Write(kMagic));
   tail_.stripes.emplace_back(stripe.finished.lengths).offset = offset_;
   tail_.stripe_statistics.push_back(stripe.finished.statistics);
   key_index_.push_back(stripe.last);
-  rows_ += rows;
-  for (const std::string& block : stripe.bytes) SKEP_RETURN_IF_ERROR(Write(block));
+  for (const SharedBytes& block : stripe.finished.bytes)
+    SKEP_RETURN_IF_ERROR(file_->Append(*block));
+  const uint64_t length = tail_.stripes.back().length() + tail_.stripes.back().checksums_length;
+  offset_ += length;
+  checksum_ = Crc32cCombine(checksum_, stripe.finished.checksum, length);
   return absl::OkStatus();
 }
 

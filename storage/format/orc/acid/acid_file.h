@@ -21,7 +21,6 @@
 namespace skep::orc {
 
 struct EncodedStripe {
-  std::vector<std::string> bytes;  // in small blocks, which the allocator can reuse
   FinishedStripe finished;
   AcidKey first;
   AcidKey last;
@@ -71,7 +70,7 @@ class AcidFile {
   absl::Status AppendEvents(const Batch& batch);
   absl::Status CheckShape(const Batch& batch) const;
   absl::Status AppendPart(const Batch& batch, AcidRunSlicer& ids, int64_t from, int64_t count);
-  absl::Status EmitStripe();
+  absl::Status WriteStripe(const EncodedStripe& stripe);
   absl::Status TakeKeys(Reader& source, size_t stripe);
   absl::Status AppendRow(const Batch& batch, int64_t from, int64_t count);
   absl::Status AtColumn(const absl::Status& status,

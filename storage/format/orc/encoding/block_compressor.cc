@@ -45,8 +45,8 @@ size_t DeflateWithIsal(std::string_view block, Window window, char* out, size_t 
   thread_local const auto workspace = std::make_unique<Workspace>();
   isal_zstream& stream = workspace->stream;
   isal_deflate_stateless_init(&stream);
-  stream.level = 2;
-  if (window == Window::kShort) stream.hist_bits = 10;
+  stream.level = window == Window::kShort ? 1 : 2;
+  if (window == Window::kShort) stream.hist_bits = 9;
   stream.level_buf = workspace->level_buffer;
   stream.level_buf_size = sizeof(workspace->level_buffer);
   stream.next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(block.data()));  // only read

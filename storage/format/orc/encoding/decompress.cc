@@ -33,7 +33,7 @@ absl::Status Damaged(std::string_view codec) {
 
 #ifdef SKEP_HAVE_ISAL
 // ISA-L takes a quarter less time than libdeflate, once its larger tables are built.
-constexpr size_t kMinIsalChunk = 16 << 10;
+constexpr size_t kMinIsalChunk = 32 << 10;
 
 absl::StatusOr<size_t> InflateWithIsal(std::string_view body, uint8_t* out, size_t capacity) {
   thread_local const auto state = std::make_unique<inflate_state>();

@@ -135,19 +135,19 @@ void OutStream::EndPart() {
   if (part_.size() < kPartBytes) return;
   part_.shrink_to_fit();
   full_length_ += part_.size();
-  full_.push_back(std::move(part_));
+  full_.push_back(std::make_shared<std::string>(std::move(part_)));
   part_.clear();
 }
 
-std::vector<std::string_view> OutStream::parts() const {
-  std::vector<std::string_view> parts(full_.begin(), full_.end());
-  if (!part_.empty()) parts.push_back(part_);
+std::vector<SharedBytes> OutStream::parts() const {
+  std::vector<SharedBytes> parts = full_;
+  if (!part_.empty()) parts.push_back(std::make_shared<std::string>(part_));
   return parts;
 }
 
 std::string OutStream::ToString() const {
   std::string out;
-  for (const std::string_view part : parts()) out += part;
+  for (const SharedBytes& part : parts()) out += *part;
   return out;
 }
 
@@ -163,7 +163,7 @@ absl::Status OutStream::Finish() {
 
 void OutStream::Clear() {
   // What one stripe needed the next one needs too, but a writer between stripes should be small.
-  std::vector<std::string>().swap(full_);  // an assignment of {} would keep the capacity
+  std::vector<SharedBytes>().swap(full_);  // an assignment of {} would keep the capacity
   full_length_ = 0;
   std::string().swap(part_);
   std::vector<char>().swap(block_);

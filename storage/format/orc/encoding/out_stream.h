@@ -19,6 +19,8 @@ namespace skep::orc {
 // Positions of a row index entry, in the order of RI-2.
 using Positions = std::vector<uint64_t>;
 
+using SharedBytes = std::shared_ptr<const std::string>;
+
 // Confined to one thread.
 class OutStream {
  public:
@@ -40,7 +42,7 @@ class OutStream {
   // Ends the last block: parts() are the stream as it goes into the file, length() is how long they
   // are. Errors: what a codec reported since the last Clear.
   absl::Status Finish();
-  std::vector<std::string_view> parts() const;  // valid until Clear
+  std::vector<SharedBytes> parts() const;
   uint64_t length() const { return full_length_ + part_.size(); }
   std::string ToString() const;
 
@@ -74,7 +76,7 @@ class OutStream {
   // each has half a block.
   std::vector<char> block_;
   // In parts, because one string that grows to many megabytes would take twice as much.
-  std::vector<std::string> full_;
+  std::vector<SharedBytes> full_;
   uint64_t full_length_ = 0;
   std::string part_;
   uint64_t stored_blocks_ = 0;  // since the last one that shrank

@@ -39,29 +39,28 @@ proto::BloomFilterIndex BloomsOf(const ColumnWriter& column) {
 // The streams of a stripe in file order, and their list in its footer.
 class StripeOutput {
  public:
-  StripeOutput(const ColumnContext& context,
-               const std::function<absl::Status(std::string_view)>& write)
-      : context_(context), write_(write) {}
+  StripeOutput(const ColumnContext& context, FinishedStripe* stripe)
+      : context_(context), stripe_(*stripe) {}
 
   absl::Status IndexStream(StreamKind kind, uint32_t column, const std::string& bytes) {
     SKEP_ASSIGN_OR_RETURN(const std::string framed, Frame(bytes));
-    SKEP_RETURN_IF_ERROR(Write(framed));
+    Write(std::make_shared<std::string>(framed));
     List(kind, column, framed.size());
     index_length_ += framed.size();
     return absl::OkStatus();
   }
-  absl::Status DataStream(const FinishedStream& stream, uint32_t column) {
-    for (const std::string_view part : stream.stream->parts()) SKEP_RETURN_IF_ERROR(Write(part));
+  void DataStream(const FinishedStream& stream, uint32_t column) {
+    for (const SharedBytes& part : stream.stream->parts()) Write(part);
     List(stream.kind, column, stream.stream->length());
     data_length_ += stream.stream->length();
-    return absl::OkStatus();
   }
   // Writes the footer and the checksums.
   absl::StatusOr<Stripe> Finish(uint64_t rows) {
     SKEP_ASSIGN_OR_RETURN(std::string end, Frame(footer_.SerializeAsString()));
     const uint64_t footer_length = end.size();
     end += checksummer_.encoded();
-    SKEP_RETURN_IF_ERROR(write_(end));
+    stripe_.bytes.push_back(std::make_shared<std::string>(end));
+    stripe_.checksum = Crc32c(end, checksummer_.total());
     return Stripe{.index_length = index_length_,
                   .data_length = data_length_,
                   .footer_length = footer_length,
@@ -76,9 +75,9 @@ class StripeOutput {
   absl::StatusOr<std::string> Frame(const std::string& bytes) const {
     return FrameSection(context_.compressor, context_.block_size, bytes);
   }
-  absl::Status Write(std::string_view bytes) {
-    checksummer_.Add(bytes);
-    return write_(bytes);
+  void Write(const SharedBytes& bytes) {
+    checksummer_.Add(*bytes);
+    stripe_.bytes.push_back(bytes);
   }
   void List(StreamKind kind, uint32_t column, uint64_t length) {
     checksummer_.EndStream();
@@ -89,7 +88,7 @@ class StripeOutput {
   }
 
   const ColumnContext& context_;
-  const std::function<absl::Status(std::string_view)>& write_;
+  FinishedStripe& stripe_;
   proto::StripeFooter footer_;
   StreamChecksummer checksummer_;
   uint64_t index_length_ = 0, data_length_ = 0;
@@ -104,11 +103,11 @@ StripeWriter::StripeWriter(const ColumnContext& context,
   Flatten(root_.get(), &columns_);
 }
 
-absl::StatusOr<FinishedStripe> StripeWriter::End(
-    const std::function<absl::Status(std::string_view)>& write) {
+absl::StatusOr<FinishedStripe> StripeWriter::End() {
   if (group_rows_ > 0) EndGroup();
   SKEP_RETURN_IF_ERROR(root_->Finish());
-  StripeOutput out(context_, write);
+  FinishedStripe stripe;
+  StripeOutput out(context_, &stripe);
   // Java's order: the index before the data, then by column, then by kind (FA-8).
   for (const ColumnWriter* column : columns_) {
     if (stride_ == 0) break;
@@ -118,10 +117,8 @@ absl::StatusOr<FinishedStripe> StripeWriter::End(
     SKEP_RETURN_IF_ERROR(out.IndexStream(
         StreamKind::kBloomFilterUtf8, column->column(), BloomsOf(*column).SerializeAsString()));
   }
-  FinishedStripe stripe;
   for (const ColumnWriter* column : columns_) {
-    for (const FinishedStream& stream : column->Streams())
-      SKEP_RETURN_IF_ERROR(out.DataStream(stream, column->column()));
+    for (const FinishedStream& stream : column->Streams()) out.DataStream(stream, column->column());
     proto::ColumnEncoding* encoding = out.footer().add_columns();
     *encoding = column->Encoding();
     if (column->has_bloom() && stride_ > 0) encoding->set_bloom_encoding(kUtf8AndUtc);

@@ -4,9 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -19,6 +17,8 @@ namespace skep::orc {
 struct FinishedStripe {
   Stripe lengths;                                   // without the offset
   std::vector<proto::ColumnStatistics> statistics;  // by column
+  std::vector<SharedBytes> bytes;  // in small blocks, which the allocator can reuse
+  uint32_t checksum = 0;           // of those
 };
 
 // Confined to one thread.
@@ -49,9 +49,9 @@ class StripeWriter {
     return absl::OkStatus();
   }
 
-  // Writes index, data, footer and checksums of the stripe, which has rows, and starts the next
+  // Returns index, data, footer and checksums of the stripe, which has rows, and starts the next
   // one.
-  absl::StatusOr<FinishedStripe> End(const std::function<absl::Status(std::string_view)>& write);
+  absl::StatusOr<FinishedStripe> End();
 
  private:
   void EndGroup() {
