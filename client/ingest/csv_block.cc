@@ -1,6 +1,11 @@
 #include "client/ingest/csv_block.h"
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -102,8 +107,22 @@ class CsvSplitter {
     return Stop(CsvStop::kTooWide);
   }
 
+  // Passes over bytes that are special in no layout, though perhaps not over all of them.
+  const char* SkipOrdinary(const char* at) const {
+#ifdef __SSE2__
+    for (; end_ - at >= 16; at += 16) {
+      const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
+      const auto equal = [&](char c) { return _mm_cmpeq_epi8(bytes, _mm_set1_epi8(c)); };
+      const unsigned found =
+          _mm_movemask_epi8(equal(delimiter_) | equal('\n') | equal('\r') | equal('\\'));
+      if (found != 0) return at + std::countr_zero(found);
+    }
+#endif
+    return at;
+  }
+
   bool ReadBare() {
-    const char* to = at_;
+    const char* to = SkipOrdinary(at_);
     while (to < end_ && (!special_[static_cast<uint8_t>(*to)] || IsLoneCr(to))) ++to;
     if (to == end_) return false;
     if (!EndsField(*to)) {

@@ -130,6 +130,7 @@ absl::Status TextInput::Decompress() {
     }
   }
   if (decompressor_ == nullptr) {
+    if (encoded_.empty()) encoded_.swap(raw_);
     encoded_ += raw_;
     raw_.clear();
     return absl::OkStatus();

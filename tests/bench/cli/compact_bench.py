@@ -62,7 +62,7 @@ def time_compaction(skepctl: list[str], home: Path, source: Path) -> Round:
     run(["sync", "-f"], home)
     copying = seconds(partial(copy_and_sync, source, copy))
     run(skepctl, "register", "table", "default.t", copy, "--ddl", ddl)
-    compacting = seconds(partial(run, skepctl, "compact", "default.t", "--type=major", "--wait"))
+    compacting = seconds(partial(run, skepctl, "compact", "default.t", "--type=major", "--wait", "-q"))
     size = sum(file.stat().st_size for file in copy.glob("base_*/bucket_*"))
     run(skepctl, "drop", "table", "default.t", "--yes")
     shutil.rmtree(copy)

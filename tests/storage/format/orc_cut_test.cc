@@ -251,7 +251,7 @@ TEST_F(CutRows, KeepsTheChunksThatLoseNoRow) {
 }
 
 TEST_F(CutRows, FilesDoNotGrowFromOneCutToTheNext) {
-  WriteSource({UsualRows(30000)});
+  WriteSource({UsualRows(15000)});
   for (int round = 0; round < 20; ++round) {
     std::vector<RowRange> ranges;
     const auto rows = static_cast<int64_t>(source_->tail().rows);

@@ -69,7 +69,6 @@ class TextWriter final : public ColumnWriter, private TextSink {
                  : std::string_view(bytes + offsets[i],
                                     static_cast<size_t>(offsets[i + 1] - offsets[i]));
     };
-    range_.Add(bytes, offsets, count);
     if (bloom_ != nullptr) {
       for (int64_t i = 0; i < count; ++i) bloom_->AddBytes(text(i));
     }
@@ -84,15 +83,10 @@ class TextWriter final : public ColumnWriter, private TextSink {
           hashes[i] = TextDictionary::Hash(text(at + static_cast<int64_t>(i)));
         dictionary_.Fetch(std::span(hashes).first(now));
       }
-      if (ahead > 0 && hashes[ahead] == hashes[ahead - 1] && text(at) == text(at - 1)) {
-        indexes_.push_back(indexes_.back());
-      } else {
-        indexes_.push_back(dictionary_.Add(text(at), hashes[ahead]));
-      }
-      spelt_out_ += text(at).size();
-      if (indexes_.size() == next_look_ || IsFull()) SKEP_RETURN_IF_ERROR(Look());
+      SKEP_RETURN_IF_ERROR(AddIndex(dictionary_.Add(text(at), hashes[ahead]), text(at)));
     }
     if (at == count) return absl::OkStatus();
+    range_.Add(bytes, offsets + at, count - at);
     data_.Append(bytes + offsets[at], static_cast<size_t>(offsets[count] - offsets[at]));
     AddLengths(count - at, [&](int64_t i) { return offsets[at + i + 1] - offsets[at + i]; });
     return absl::OkStatus();
@@ -101,21 +95,16 @@ class TextWriter final : public ColumnWriter, private TextSink {
   absl::Status AppendEntries(std::span<Entry> entries, std::span<const int64_t> indexes) override {
     for (const int64_t index : indexes) {
       Entry& entry = entries[index];
-      const size_t length = entry.text.size();
-      if (std::exchange(entry.row_group, groups_started_) == groups_started_) {
-        range_.AddRepeat(length);
-      } else {
-        range_.Add(entry.text);
-        if (!direct_) entry.number = dictionary_.Add(entry.text, TextDictionary::Hash(entry.text));
-      }
       if (direct_) {
+        const size_t length = entry.text.size();
+        range_.Add(entry.text);
         data_.Append(entry.text);
         lengths_.Add(&length, 1);
         continue;
       }
-      indexes_.push_back(entry.number);
-      spelt_out_ += length;
-      if (indexes_.size() == next_look_ || IsFull()) SKEP_RETURN_IF_ERROR(Look());
+      if (std::exchange(entry.row_group, groups_started_) != groups_started_)
+        entry.number = dictionary_.Add(entry.text, TextDictionary::Hash(entry.text));
+      SKEP_RETURN_IF_ERROR(AddIndex(entry.number, entry.text));
     }
     return absl::OkStatus();
   }
@@ -169,7 +158,19 @@ class TextWriter final : public ColumnWriter, private TextSink {
 
   void StartOfGroup() override {
     ++groups_started_;
+    in_range_.fill(UINT32_MAX);
     if (!direct_) group_starts_.push_back(indexes_.size());
+  }
+
+  absl::Status AddIndex(uint32_t entry, std::string_view text) {
+    if (std::exchange(in_range_[entry % in_range_.size()], entry) == entry) {
+      range_.AddRepeat(text.size());
+    } else {
+      range_.Add(text);
+    }
+    indexes_.push_back(entry);
+    spelt_out_ += text.size();
+    return indexes_.size() == next_look_ || IsFull() ? Look() : absl::OkStatus();
   }
 
   template <class Length>
@@ -317,6 +318,7 @@ class TextWriter final : public ColumnWriter, private TextSink {
   size_t entries_ = 0, rows_in_stripe_ = 0;
   uint64_t groups_started_ = 0;  // in all stripes
   TextRange range_;
+  std::array<uint32_t, 64> in_range_{};  // some entries that `range_` has seen
 };
 
 }  // namespace
