@@ -180,6 +180,21 @@ absl::Status Engine::Run(const Plan& plan,
                          const std::function<absl::Status(const Chunk&)>& consume) {
   const bool seeded = plan.sql.find(kSeededRandom) != std::string::npos;
   SKEP_RETURN_IF_ERROR(UseOneThread(seeded));
+  bool delivered = false;
+  absl::Status status = RunOnce(plan, seeded, [&](const Chunk& chunk) {
+    delivered = true;
+    return consume(chunk);
+  });
+  if (!absl::IsResourceExhausted(status) || delivered || seeded || plan.scans.empty())
+    return status;
+  // Each thread holds a block of every partition that is spilled, so one thread can make more.
+  if (!UseOneThread(true).ok() || usual_threads_ == "1") return status;
+  return RunOnce(plan, seeded, consume);
+}
+
+absl::Status Engine::RunOnce(const Plan& plan,
+                             bool seeded,
+                             const std::function<absl::Status(const Chunk&)>& consume) {
   scans_.StartQuery(&plan.scans, seeded);
   Owned<duckdb_prepared_statement, duckdb_destroy_prepare> statement;
   if (duckdb_prepare(*connection_, plan.sql.c_str(), &*statement) == DuckDBError) {

@@ -43,8 +43,9 @@ class Engine {
                              Shortcut shortcut = Shortcut::kNone);
 
   // Streams the result. A query with a seeded random value runs on one thread and without the
-  // cache, so that each run meets the same rows in the same order. Errors: those of the scans and
-  // of `consume`; kValueOutOfRange for a value that cannot be computed; CANCELLED after Interrupt.
+  // cache, so that each run meets the same rows in the same order. A query that runs out of memory
+  // before its first row is repeated on one thread. Errors: those of the scans and of `consume`;
+  // kValueOutOfRange for a value that cannot be computed; CANCELLED after Interrupt.
   absl::Status Run(const Plan& plan, const std::function<absl::Status(const Chunk&)>& consume);
   // Returns the first row of a query with primitive columns.
   absl::StatusOr<std::vector<std::optional<Scalar>>> FirstRow(const Plan& plan);
@@ -68,6 +69,9 @@ class Engine {
   static void CallFunction(duckdb_function_info info,
                            duckdb_data_chunk input,
                            duckdb_vector output);
+  absl::Status RunOnce(const Plan& plan,
+                       bool seeded,
+                       const std::function<absl::Status(const Chunk&)>& consume);
   // Sets the number of threads to 1, or back to what it was.
   absl::Status UseOneThread(bool one);
   absl::Status ErrorOf(std::string_view message) const;

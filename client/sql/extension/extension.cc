@@ -84,6 +84,7 @@ void FinishPlan(duckdb::OptimizerExtensionInput& input,
   PushDownRanges(*plan);
   PushDownJoinKeys(*plan);
   WidenKeyRanges(*plan);
+  BoundLargeAggregates(input.context, *plan);
 }
 
 void OptimizeScans(duckdb_connection connection, duckdb_table_function function) {

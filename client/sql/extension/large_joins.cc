@@ -56,26 +56,10 @@ void AddScannedData(LogicalOperator& op, ScannedData& data) {
   }
 }
 
-double HashTableBytes(duckdb::ClientContext& context, LogicalOperator& input) {
-  constexpr double kEntryBytes = 32;
-  ScannedData scanned;
-  AddScannedData(input, scanned);
-  input.ResolveOperatorTypes();
-  double width = kEntryBytes;
-  for (const duckdb::LogicalType& type : input.types) {
-    width += static_cast<double>(GetTypeIdSize(type.InternalType()));
-    if (!TypeIsConstantSize(type.InternalType()))
-      width += scanned.string_bytes / std::max(scanned.strings, 1.0);
-  }
-  // The estimate of a join can be far too high.
-  return width * std::min(static_cast<double>(input.EstimateCardinality(context)), scanned.rows);
-}
-
 // A join makes up to eight partitions for each multiple of the memory that its table takes. Each
 // thread holds about 1 MiB of each partition, and those may fill a third of the memory.
 double LargestHashTable(duckdb::ClientContext& context) {
-  const auto memory =
-      static_cast<double>(duckdb::BufferManager::GetBufferManager(context).GetQueryMaxMemory());
+  const double memory = QueryMemory(context);
   const double threads = duckdb::TaskScheduler::GetScheduler(context).NumberOfThreads();
   return memory * std::max(memory / 3 / (threads * (8 << 20)), 1.0);
 }
@@ -149,6 +133,25 @@ void SplitJoinsBelow(duckdb::Optimizer& optimizer, OperatorPtr& root, OperatorPt
 }
 
 }  // namespace
+
+double QueryMemory(duckdb::ClientContext& context) {
+  return static_cast<double>(duckdb::BufferManager::GetBufferManager(context).GetQueryMaxMemory());
+}
+
+double HashTableBytes(duckdb::ClientContext& context, LogicalOperator& input) {
+  constexpr double kEntryBytes = 32;
+  ScannedData scanned;
+  AddScannedData(input, scanned);
+  input.ResolveOperatorTypes();
+  double width = kEntryBytes;
+  for (const duckdb::LogicalType& type : input.types) {
+    width += static_cast<double>(GetTypeIdSize(type.InternalType()));
+    if (!TypeIsConstantSize(type.InternalType()))
+      width += scanned.string_bytes / std::max(scanned.strings, 1.0);
+  }
+  // The estimate of a join can be far too high.
+  return width * std::min(static_cast<double>(input.EstimateCardinality(context)), scanned.rows);
+}
 
 void SplitLargeJoins(duckdb::Optimizer& optimizer, OperatorPtr& plan) {
   SplitJoinsBelow(optimizer, plan, plan);

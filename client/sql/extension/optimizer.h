@@ -32,6 +32,12 @@ void PushDownRanges(duckdb::LogicalOperator& plan);
 void PushDownJoinKeys(duckdb::LogicalOperator& plan);
 // Lets joins on consecutive integers use an array.
 void WidenKeyRanges(duckdb::LogicalOperator& plan);
+
+double QueryMemory(duckdb::ClientContext& context);
+// An estimate for a table of all rows of `input`.
+double HashTableBytes(duckdb::ClientContext& context, duckdb::LogicalOperator& input);
+// Lets aggregates spill many times the memory. Must come last: no step sees past what it adds.
+void BoundLargeAggregates(duckdb::ClientContext& context, duckdb::LogicalOperator& plan);
 // A hash join that spills still needs memory for each of its partitions. This turns one that would
 // run out into a union of joins, each over a share of the keys.
 void SplitLargeJoins(duckdb::Optimizer& optimizer,
