@@ -150,9 +150,10 @@ absl::Status Engine::ErrorOf(std::string_view message) const {
             (message.starts_with("Overflow") ? " CAST an operand to a wider type" : ""));
   }
   if (message.starts_with("Out of Memory")) {  // the other lines name DuckDB's settings
-    return absl::ResourceExhaustedError(
-        std::string(message.substr(0, message.find('\n'))) +
-        "; raise skep.memory.limit, lower skep.threads, or make room in TMPDIR");
+    message = message.substr(0, message.find('\n'));
+    const bool is_disk = message.find("failed to offload") != message.npos;
+    return absl::ResourceExhaustedError(fmt::format(
+        "{}; {}", message, is_disk ? "make room in TMPDIR" : "raise skep.memory.limit"));
   }
   const bool internal = message.starts_with("INTERNAL") || message.starts_with("FATAL");
   message = message.substr(0, message.find('\n'));
