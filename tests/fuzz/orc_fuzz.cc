@@ -20,12 +20,12 @@
 #include "storage/format/orc/read/reader.h"
 #include "storage/format/orc/read/stripe.h"
 #include "storage/format/orc/statistics.h"
+#include "storage/format/orc/write/writer.h"
 #include "storage/format/predicate.h"
 #include "storage/model/errors.h"
 #include "tests/fuzz/fuzz_entries.h"
 #include "tests/fuzz/orc_column_types.h"
 #include "tests/storage/format/bytes_file.h"
-#include "storage/format/orc/write/writer.h"
 #include "tests/storage/format/made_file.h"
 
 namespace skep::fuzz {
@@ -88,15 +88,18 @@ void DrainMatches(orc::Reader& reader) {
 void CutRows(const std::shared_ptr<orc::Reader>& reader) {
   const orc::WriterOptions options{.compression = reader->tail().compression};
   const auto rows = static_cast<int64_t>(std::min<uint64_t>(reader->tail().rows, kMostRows));
-  if (rows < 8 || !orc::CanAppendStored(reader->tail(), reader->columns(), options.compression)) return;
+  if (rows < 8 || !orc::CanAppendStored(reader->tail(), reader->columns(), options.compression))
+    return;
   const auto discard = [](const auto& /*stripe*/) { return absl::OkStatus(); };
   const int64_t kept = rows - rows / 2 - 1;
-  CheckRefusal(orc::CreateStripeEncoder("out", reader->columns(), options, discard)->AppendStored({.length = kept, .runs = {{.length = kept, .row_id_step = 1}}}, {reader, rows, 1000}, {{rows / 2, rows - 2}, {rows - 1, rows}}));
+  CheckRefusal(orc::CreateStripeEncoder("out", reader->columns(), options, discard)
+                   ->AppendStored({.length = kept, .runs = {{.length = kept, .row_id_step = 1}}},
+                                  {reader, rows, 1000},
+                                  {{rows / 2, rows - 2}, {rows - 1, rows}}));
 }
 
 void ReadFile(std::string_view bytes, const orc::ReaderOptions& reader_options) {
-  auto reader =
-      orc::OpenReader(std::make_unique<BytesFile>(std::string(bytes)), reader_options);
+  auto reader = orc::OpenReader(std::make_unique<BytesFile>(std::string(bytes)), reader_options);
   CheckRefusal(reader.status());
   if (!reader.ok()) return;
   for (const bool middle : {false, true}) {
