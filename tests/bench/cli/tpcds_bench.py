@@ -40,11 +40,11 @@ def main() -> None:
             create_table(skepctl, file.stem, file)
             duckdb.sql(f"CREATE VIEW {file.stem} AS FROM '{file}'")
         settings = f"SET skep.memory.limit = {options.limit};" if options.limit else ""
-        check_answers(skepctl, queries, settings)
         if options.limit:
             (home / "all.sql").write_text(settings + "".join(map(in_hive_sql, queries)))
             print(f"peak memory: {peak_mib([*skepctl, 'sql', '-q', '-f', str(home / 'all.sql')]):.0f} MiB")
-        else:
+        check_answers(skepctl, queries, settings)
+        if not options.limit:
             compare_speed(skepctl, "TPC-DS", queries)
 
 
