@@ -10,16 +10,19 @@
 #include <vector>
 
 #include "client/catalog/directory_mirror.h"
+#include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "client/session/transaction_core.h"
 #include "client/table/warehouse_check.h"
 #include "proto/wire/base_wire.h"
 #include "storage/acid/names.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
+#include "storage/model/file_ownership.h"
 #include "storage/table/record/file_verifier.h"
 
 namespace skep::client {
@@ -41,6 +44,7 @@ class TableMover {
   absl::StatusOr<MovedTable> Run() {
     SKEP_RETURN_IF_ERROR(Plan());
     if (plan_.directories().empty() || options_.dry_run) return Result();
+    SKEP_RETURN_IF_ERROR(NoteDestinations());
     if (!source_missing_) SKEP_RETURN_IF_ERROR(CopyWhileInUse());
     SKEP_RETURN_IF_ERROR(Lock(LockMode::kExclusive));
     for (int round = 0; round < kMaxRounds; ++round) {
@@ -108,6 +112,19 @@ class TableMover {
     std::vector<std::string> destinations;
     for (const auto& directory : plan_.directories()) destinations.push_back(directory.to());
     return CheckWarehouse(session_, fs_, destinations);
+  }
+
+  // So that an erasure finds the copy of a move that is never finished. What is there already may
+  // be anyone's.
+  absl::Status NoteDestinations() {
+    for (const auto& directory : plan_.directories()) {
+      const std::string& to = directory.to();
+      const auto present = fs::ListOrEmpty(fs_, to);
+      if (!present.ok() || !present->empty()) continue;
+      const std::string key = kMoveAttachment + std::to_string(Crc32c(to));
+      SKEP_RETURN_IF_ERROR(SetAttachment(session_, options_.table, key, to));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status CheckSources(const std::vector<std::string>& sources) {

@@ -1,7 +1,9 @@
 #include "client/catalog/other_copies.h"
 
-#include <algorithm>
+#include <filesystem>
+#include <map>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,7 +11,6 @@
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
-#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
@@ -24,73 +25,107 @@ bool MayHaveFiles(fs::FileSystem& fs, const std::string& dir) {
   return !entries.ok() || !entries->empty();
 }
 
+constexpr char kDroppedCopy[] =
+    ": a dropped table or partition that may have the rows; remove it, or if it is in the trash, "
+    "wait until it expires";
+
+// Nothing says which table's rows such a directory has.
+void AddTemporary(fs::FileSystem& fs,
+                  const std::string& parent,
+                  std::string_view prefix,
+                  OtherCopies& copies) {
+  for (const fs::DirEntry& entry : fs.List(parent).value_or(std::vector<fs::DirEntry>())) {
+    const std::string dir = fs::JoinPath(parent, entry.name);
+    if (!entry.name.starts_with(prefix) || !MayHaveFiles(fs, dir)) continue;
+    copies.not_reached.push_back(
+        dir + ": a client's temporary rows of any table; remove it unless that client still runs");
+  }
+}
+
+// Adds the dropped directories of these `names` in the trash of `parent`.
+void SearchTrash(fs::FileSystem& fs,
+                 const std::string& parent,
+                 const std::set<std::string>& names,
+                 OtherCopies& copies) {
+  const auto batches = compact::ListTrash(fs, parent);
+  if (!batches.ok()) {
+    return copies.not_reached.push_back(
+        fmt::format("the trash in {}: {}", parent, MessageOf(batches.status())));
+  }
+  for (const compact::TrashBatch& batch : *batches) {
+    if (batch.reason != compact::TrashReason::kDropped) continue;
+    for (const std::string& name : names) {
+      const std::string dir = fs::JoinPath(batch.PathIn(parent), name);
+      if (MayHaveFiles(fs, dir)) copies.remaining.push_back(dir + kDroppedCopy);
+    }
+  }
+}
+
 void AddLeftDirectories(fs::FileSystem& fs,
                         const TableInfo& table,
                         const v1::EraseHistoryResponse& account,
                         const std::vector<std::string>& roots,
                         OtherCopies& copies) {
-  std::set<std::string> locations(account.external_locations().begin(),
-                                  account.external_locations().end());
-  locations.insert(table.location);
-  for (const std::string& dir : account.former_locations()) {
-    locations.insert(dir);
-    if (!MayHaveFiles(fs, dir)) continue;
-    (fs::IsInsideAny(roots, dir) ? copies.remaining : copies.not_reached)
-        .push_back(dir + ": the table was moved from there; remove that copy");
+  std::map<std::string, std::set<std::string>> seen;  // names by parent
+  const auto is_new = [&](const std::string& dir) {
+    return seen[fs::ParentPath(dir)].insert(fs::BaseName(dir)).second;
+  };
+  const auto add = [&](const std::string& dir, bool remains, const char* advice) {
+    if (is_new(dir) && MayHaveFiles(fs, dir))
+      (remains ? copies.remaining : copies.not_reached).push_back(dir + advice);
+  };
+  is_new(table.location);
+  for (const std::string& dir : account.dropped_directories()) add(dir, true, kDroppedCopy);
+  for (const std::string& dir : account.former_locations())
+    add(dir, fs::IsInsideAny(roots, dir), ": a move has left a copy there; remove it");
+  for (const std::string& dir : account.external_locations())
+    add(dir, fs::IsInsideAny(roots, dir), kDroppedCopy);
+  for (const std::string& dir : account.reused_locations()) {
+    add(dir,
+        false,
+        ": it has had the rows, but a table may use all or part of it; look for them there");
   }
-  std::set<std::string> dropped(account.dropped_directories().begin(),
-                                account.dropped_directories().end());
-  for (const std::string& dir : account.external_locations()) {
-    const bool is_named =
-        dropped.contains(dir) || std::ranges::count(account.former_locations(), dir) > 0;
-    if (dir != table.location && !is_named && MayHaveFiles(fs, dir))
-      copies.not_reached.push_back(
-          dir +
-          ": it has had the rows, but a table may use all or part of it; look for them there");
+  // The trash is searched last, so a table that is on its way there is found.
+  for (const auto& [parent, names] : seen) {
+    SearchTrash(fs, parent, names, copies);
+    AddTemporary(fs, parent, ".skep-import-", copies);
   }
-  // The trash is searched after the server was asked, so a table that is on its way there is found.
-  locations.insert(dropped.begin(), dropped.end());
-  std::erase_if(dropped, [&](const std::string& dir) { return !MayHaveFiles(fs, dir); });
-  for (const std::string& location : locations) {
-    const std::string parent = fs::ParentPath(location);
-    const auto batches = compact::ListTrash(fs, parent);
-    if (!batches.ok()) {
-      copies.not_reached.push_back(
-          fmt::format("the trash in {}: {}", parent, MessageOf(batches.status())));
-      continue;
-    }
-    for (const compact::TrashBatch& batch : *batches) {
-      const std::string dir = fs::JoinPath(batch.PathIn(parent), fs::BaseName(location));
-      if (batch.reason == compact::TrashReason::kDropped && MayHaveFiles(fs, dir))
-        dropped.insert(dir);
-    }
-  }
-  for (const std::string& dir : dropped) {
-    const bool is_own =
-        fs::IsInsideAny(roots, dir) || dir.find(acid::kTrashDir) != std::string::npos;
-    (is_own ? copies.remaining : copies.not_reached)
-        .push_back(
-            dir +
-            ": a dropped table or partition that may have the rows; remove it, or if it is in "
-            "the trash, wait until it expires");
+  std::error_code error;
+  const std::string temporary = std::filesystem::temp_directory_path(error);
+  for (const char* prefix : {"skep-rows-", "skep-sql-"}) {
+    if (!error) AddTemporary(fs, temporary, prefix, copies);
   }
 }
 
+absl::StatusOr<v1::EraseHistoryResponse> ReadAccount(Session& session, const TableInfo& table) {
+  v1::EraseHistoryRequest request;
+  wire::ToProto(table.name, request.mutable_table());
+  request.set_validate_only(true);
+  return session.impl().Call(std::move(request));
+}
+
+std::vector<TableName> ViewsIn(const v1::EraseHistoryResponse& account, const TableInfo& table) {
+  std::vector<TableName> views;
+  for (const v1::TableName& view : account.views())
+    views.push_back({view.database(), view.table()});
+  return views.empty() ? table.materialized_views : views;  // release 0.4.0 names none
+}
+
 }  // namespace
+
+absl::StatusOr<std::vector<TableName>> FindViewsToErase(Session& session, const TableInfo& table) {
+  SKEP_ASSIGN_OR_RETURN(const auto account, ReadAccount(session, table));
+  return ViewsIn(account, table);
+}
 
 absl::StatusOr<OtherCopies> FindOtherCopies(Session& session,
                                             fs::FileSystem& fs,
                                             const TableInfo& table,
                                             const std::vector<std::string>& roots) {
-  v1::EraseHistoryRequest request;
-  wire::ToProto(table.name, request.mutable_table());
-  request.set_validate_only(true);
-  SKEP_ASSIGN_OR_RETURN(const auto account, session.impl().Call(std::move(request)));
+  SKEP_ASSIGN_OR_RETURN(const auto account, ReadAccount(session, table));
   SKEP_ASSIGN_OR_RETURN(const auto own, GetAttachedValues(session, table.name, kReplicaAttachment));
   OtherCopies copies;
-  for (const v1::TableName& view : account.views())
-    copies.views.push_back({view.database(), view.table()});
-  if (copies.views.empty()) copies.views = table.materialized_views;  // as from release 0.4.0
+  copies.views = ViewsIn(account, table);
   AddLeftDirectories(fs, table, account, roots, copies);
   for (const v1::TableName& other : account.related_tables()) {
     copies.not_reached.push_back(

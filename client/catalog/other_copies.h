@@ -18,7 +18,9 @@ struct OtherCopies {
   std::vector<std::string> not_reached;  // other tables, servers and warehouses
 };
 
-// Changes nothing, but needs the role that an erasure needs. `roots` are the warehouse's.
+// These change nothing, but need the role that an erasure needs.
+absl::StatusOr<std::vector<TableName>> FindViewsToErase(Session& session, const TableInfo& table);
+// `roots` are the warehouse's. A text may come twice.
 absl::StatusOr<OtherCopies> FindOtherCopies(Session& session,
                                             fs::FileSystem& fs,
                                             const TableInfo& table,

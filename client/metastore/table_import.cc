@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "client/metastore/all_write_ids.h"
+#include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "proto/hive/attachments.h"
@@ -54,11 +55,8 @@ void NoteUnlistedPartitions(const TableRow& table,
 }  // namespace
 
 absl::StatusOr<bool> TableImport::IsUnfinished() {
-  v1::GetAttachmentsRequest request;
-  wire::ToProto(row().name, request.mutable_owner());
-  request.set_prefix(kUnfinishedKey);
-  SKEP_ASSIGN_OR_RETURN(const auto found, session_.impl().Call(std::move(request)));
-  return !found.attachments().empty();
+  SKEP_ASSIGN_OR_RETURN(const auto marks, GetAttachedValues(session_, row().name, kUnfinishedKey));
+  return !marks.empty();
 }
 
 absl::Status TableImport::Attach(const Attachments& attachments) {

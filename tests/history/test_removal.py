@@ -182,7 +182,7 @@ class Erase(HistoryCase):
     def test_it_names_what_a_move_and_a_view_have_left(self):
         self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 1 AS k, 'MARKER' AS s; CREATE MATERIALIZED VIEW m PARTITIONED ON (s) AS SELECT * FROM t")
         self.ctl("move", "table", self.table, self.place.with_name("moved"))
-        self.fails(f"{self.place}: the table was moved", *self.erase())
+        self.fails(f"{self.place}: a move has left a copy", *self.erase())
         shutil.rmtree(self.place)
         self.assertIn("such as s=MARKER; drop the view", self.ctl(*self.erase()))
         self.assertEqual(self.traces(), [])
@@ -219,7 +219,7 @@ class Erase(HistoryCase):
         hidden, copy = findings()
         self.assertIn(f"{original} is not read", hidden)
         self.assertIn(f"a copy in {self.place}", copy)
-        wait_for(lambda: str(original) in logged() and "moved from there" in logged(), "the log")
+        wait_for(lambda: str(original) in logged() and "has left a copy" in logged(), "the log")
         original.unlink()
         shutil.rmtree(self.place)
         self.assertEqual(findings(), [])

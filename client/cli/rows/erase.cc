@@ -56,8 +56,8 @@ class EraseJob {
     if (tables_[0].view) return Refuse(name, "it is a view; erase the rows from its sources");
     // Nothing is deleted for someone who may not finish the work.
     for (size_t i = 0; i < tables_.size(); ++i) {
-      SKEP_ASSIGN_OR_RETURN(const client::OtherCopies copies, CopiesOf(tables_[i]));
-      for (const TableName& view : copies.views) SKEP_RETURN_IF_ERROR(AddTable(view));
+      SKEP_ASSIGN_OR_RETURN(const auto views, client::FindViewsToErase(session_, tables_[i]));
+      for (const TableName& view : views) SKEP_RETURN_IF_ERROR(AddTable(view));
     }
     return CountMatches();
   }
@@ -151,11 +151,6 @@ class EraseJob {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<client::OtherCopies> CopiesOf(const client::TableInfo& table) {
-    const auto& roots = status_.warehouse_roots();
-    return client::FindOtherCopies(session_, run_.io().fs, table, {roots.begin(), roots.end()});
-  }
-
   // Looks again, because an erasure can take hours.
   absl::Status AddOtherCopies() {
     const auto add = [](const std::vector<std::string>& lines, std::vector<std::string>& report) {
@@ -163,8 +158,10 @@ class EraseJob {
         if (std::ranges::count(report, line) == 0) report.push_back(line);
       }
     };
+    const std::vector roots(status_.warehouse_roots().begin(), status_.warehouse_roots().end());
     for (const client::TableInfo& table : tables_) {
-      SKEP_ASSIGN_OR_RETURN(const client::OtherCopies copies, CopiesOf(table));
+      SKEP_ASSIGN_OR_RETURN(const client::OtherCopies copies,
+                            client::FindOtherCopies(session_, run_.io().fs, table, roots));
       add(copies.not_reached, not_reached_);
       if (run_.global().dry_run) continue;
       add(copies.remaining, remaining_);
@@ -298,7 +295,7 @@ class EraseJob {
                     status_.has_last_backup_time() ? ", backups and archive" : ""));
     copies.emplace_back(
         "backups and snapshots of the warehouse, exports, the sources of ingests, and the "
-        "temporary files of killed clients");
+        "temporary files of clients with another host or TMPDIR");
     return copies;
   }
 

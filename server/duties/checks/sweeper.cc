@@ -267,7 +267,7 @@ void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locati
   };
   for (const std::string& location : former_locations) {
     if (!absl::IsNotFound(fs_.Stat(location).status()))
-      warn(location, "the table was moved from there; remove that copy");
+      warn(location, "a move has left a copy there; remove it");
   }
   for (const auto& [partition, found] : *current_.survey) {
     if (!found.has_others) continue;

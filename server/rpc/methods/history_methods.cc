@@ -177,6 +177,8 @@ absl::Status EraseTableHistory(const v1::EraseHistoryRequest& request,
     response->add_former_locations(wire::WireText(directory));
   for (const std::string& directory : copies.external)
     response->add_external_locations(wire::WireText(directory));
+  for (const std::string& directory : copies.reused)
+    response->add_reused_locations(wire::WireText(directory));
   for (const std::string& endpoint : copies.replicas)
     response->add_replica_endpoints(wire::WireText(endpoint));
   for (const TableName& view : copies.views) wire::ToProto(view, response->add_views());

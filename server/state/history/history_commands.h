@@ -27,12 +27,13 @@ struct TrashLimits {
 // What may hold a table's rows beside its own directory. The directories need not exist any more.
 struct LeftCopies {
   std::set<std::string> dropped = {};   // the directories of earlier tables and of views
-  std::set<std::string> moved = {};     // from which it or one of those was moved
-  std::set<std::string> external = {};  // of external tables, or left ones that are in use again
+  std::set<std::string> moved = {};     // that a move of it or of one of those has left
+  std::set<std::string> external = {};  // of earlier external tables and their partitions
+  std::set<std::string> reused = {};    // of any of these kinds, but a table uses them again
   std::set<std::string> replicas = {};  // the servers to which dropped tables were replicated
   std::vector<TableName> views = {};    // materialized
-  std::vector<TableName> tables =
-      {};  // earlier tables of its names, their views, and reject tables
+  // Earlier tables of its names, their views, and reject tables.
+  std::vector<TableName> tables = {};
 };
 
 // A directory that no sweep visits, and that may have batches of the trash.

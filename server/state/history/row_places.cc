@@ -56,6 +56,20 @@ std::vector<std::string> RejectTablesOf(const State::Impl& s, TableId table) {
   return names;
 }
 
+// Where the table was, and where moves have begun to copy it.
+std::vector<std::string> PlacesOfMoves(const State::Impl& s, const TableRow& table) {
+  std::vector<std::string> places = s.history.FormerLocations(table.id);
+  for (const Attachment& one : s.attachments.WithPrefix(table.id, "", kMoveAttachment)) {
+    if (one.value != table.location && std::ranges::count(places, one.value) == 0)
+      places.push_back(one.value);
+  }
+  return places;
+}
+
+bool IsInUse(const State::Impl& s, const std::string& location) {
+  return !s.registry.CheckLocation({}, location, /*external=*/false).ok();
+}
+
 // In lower case, each between single blanks. A qualified name is one word.
 std::string WordsOfQuery(const std::string& query) {
   std::string words = " ";
@@ -89,12 +103,11 @@ class CopyFinder {
     Follow(RowPlace::kFormerName);
     for (const std::string& name : RejectTablesOf(s_, table_.id)) names_[name] = kAlways;
     Follow(RowPlace::kNextName);
-    for (const std::string& location : s_.history.FormerLocations(table_.id))
+    for (const std::string& location : PlacesOfMoves(s_, table_))
       AddDirectory(location, copies_.moved);
     AddDroppedTables();
     AddEntries();
     AddLiveTables();
-    copies_.external.merge(reused_);
     return std::move(copies_);
   }
 
@@ -127,10 +140,6 @@ class CopyFinder {
   bool Covers(const std::string& name, int64_t seq) const {
     const auto found = names_.find(name);
     return found != names_.end() && seq <= found->second;
-  }
-
-  bool IsInUse(const std::string& location) const {
-    return !s_.registry.CheckLocation(table_.name, location, /*external=*/false).ok();
   }
 
   // Whether it is a materialized view whose rebuild reads this table. A replica has no list of its
@@ -184,7 +193,7 @@ class CopyFinder {
     }
     for (const std::string& place : places) {
       for (const std::string& location : s_.retired.Namesakes(place)) {
-        if (!IsInUse(location) && !copies_.moved.contains(location))
+        if (!IsInUse(s_, location) && !copies_.moved.contains(location))
           copies_.dropped.insert(location);
       }
     }
@@ -196,7 +205,7 @@ class CopyFinder {
         if (first_seq > until) continue;
         if (kind == RowPlace::kMove) AddDirectory(place, copies_.moved);
         if (kind == RowPlace::kReplica) copies_.replicas.insert(place);
-        if (kind == RowPlace::kExternal) copies_.external.insert(place);
+        if (kind == RowPlace::kExternal) AddDirectory(place, copies_.external);
         if (kind == RowPlace::kDirectory) AddDirectory(place, copies_.dropped);
       }
     }
@@ -211,8 +220,8 @@ class CopyFinder {
         copies_.views.push_back(name);
       } else if (Covers(name.ToString(), kAlways) || IsRelatedView(row) || UsesLeftDirectory(row)) {
         copies_.tables.push_back(name);
-        if (OwnsFiles(row)) copies_.external.insert(row.location);
-        for (const std::string& location : s_.history.FormerLocations(id))
+        if (OwnsFiles(row)) copies_.reused.insert(row.location);
+        for (const std::string& location : PlacesOfMoves(s_, row))
           AddDirectory(location, copies_.moved);
       }
     }
@@ -220,11 +229,11 @@ class CopyFinder {
 
   // Nobody may be advised to remove a directory that a table uses, so that table is named instead.
   void AddDirectory(const std::string& directory, std::set<std::string>& unused) {
-    (IsInUse(directory) ? reused_ : unused).insert(directory);
+    (IsInUse(s_, directory) ? copies_.reused : unused).insert(directory);
   }
 
   bool UsesLeftDirectory(const TableRow& row) const {
-    return std::ranges::any_of(reused_, [&](const std::string& left) {
+    return std::ranges::any_of(copies_.reused, [&](const std::string& left) {
       const auto overlaps = [&](const std::string& own) {
         return !own.empty() && (IsInside(own, left) || IsInside(left, own));
       };
@@ -239,7 +248,6 @@ class CopyFinder {
   const TableRow& table_;
   std::map<std::string, int64_t> names_;  // each with the write batch up to which it counts
   std::set<std::pair<std::string, std::string>> own_renames_;  // that led to the table's name
-  std::set<std::string> reused_;  // left directories that a table has again
   LeftCopies copies_;
 };
 
@@ -261,8 +269,9 @@ void NoteRename(State::Impl& s, const TableName& from, const TableName& to, Unit
 
 void NoteDrop(State::Impl& s, const TableRow& table, Unit& unit) {
   if (table.kind == TableKind::kView) return;
-  NoteRowPlace(s, table.name, RowPlace::kDirectory, table.location, unit);
-  for (const std::string& location : s.history.FormerLocations(table.id))
+  const RowPlace own = IsTransactional(table.kind) ? RowPlace::kDirectory : RowPlace::kExternal;
+  NoteRowPlace(s, table.name, own, table.location, unit);
+  for (const std::string& location : PlacesOfMoves(s, table))
     NoteRowPlace(s, table.name, RowPlace::kMove, location, unit);
   for (const Attachment& replica : s.attachments.WithPrefix(table.id, "", kReplicaAttachment))
     NoteRowPlace(s, table.name, RowPlace::kReplica, replica.value, unit);
@@ -285,10 +294,8 @@ void NotePurge(State::Impl& s, const DroppedTableRow& table, Unit& unit) {
 LeftCopies State::CopiesOf(const TableRow& table) const { return CopyFinder(*impl_, table).Find(); }
 
 std::vector<std::string> State::LocationsLeftBy(const TableRow& table) const {
-  std::vector<std::string> locations = impl_->history.FormerLocations(table.id);
-  std::erase_if(locations, [&](const std::string& location) {
-    return !impl_->registry.CheckLocation(table.name, location, /*external=*/false).ok();
-  });
+  std::vector<std::string> locations = PlacesOfMoves(*impl_, table);
+  std::erase_if(locations, [&](const std::string& location) { return IsInUse(*impl_, location); });
   return locations;
 }
 

@@ -15,7 +15,7 @@ enum class RowPlace : char {
   kFormerName = 'f',  // the table had this name before
   kNextName = 'n',    // it was renamed to this, or this was its materialized view or reject table
   kDirectory = 'd',   // it was dropped, and its files were kept
-  kMove = 'm',        // it was moved from there
+  kMove = 'm',        // it was moved from there, or a move began to copy it there
   kExternal = 'e',    // it was external, so its trash lies beside this directory
   kReplica = 'r',     // the endpoint of a server
 };

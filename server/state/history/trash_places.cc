@@ -65,10 +65,11 @@ void State::Impl::LeaveTrashBeside(const TableRow& table,
                                    Unit& unit) {
   if (directory.empty()) return;
   const bool is_inside = IsInside(directory, table.location);
-  if (!is_inside) NoteRowPlace(*this, table.name, RowPlace::kDirectory, directory, unit);
+  if (!is_inside || OwnsFiles(table)) {
+    NoteRowPlace(
+        *this, table.name, RowPlace::kExternal, is_inside ? table.location : directory, unit);
+  }
   if (!OwnsFiles(table)) return;
-  NoteRowPlace(
-      *this, table.name, RowPlace::kExternal, is_inside ? table.location : directory, unit);
   attachments.Apply(
       TableId(), {EncodeTrashPlace({.directory = directory, .seq = unit.seq()})}, unit);
 }
