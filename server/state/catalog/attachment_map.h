@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,6 +26,10 @@ class AttachmentMap {
   void EraseWithPrefix(TableId table, std::string_view prefix, Unit& unit);
   // Has no effects, because EraseTable covers these rows.
   void ForgetTable(TableId table);
+
+  // For an attachment of the server whose value is a time in milliseconds.
+  std::optional<Timestamp> FindTime(const std::string& key) const;
+  void SetTime(const std::string& key, std::optional<Timestamp> time, Unit& unit);
 
   void Load(const StoredState& stored) { values_ = stored.attachments; }
   void Store(StoredState& out) const { out.attachments = values_; }

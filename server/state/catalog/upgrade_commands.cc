@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "server/state/impl.h"
-#include "storage/base/text.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/hive/partition_management.h"
 
@@ -20,15 +19,11 @@ constexpr char kUpgradeTimeKey[] = "skep.upgrade_time";
 }  // namespace
 
 std::optional<Timestamp> State::Impl::UpgradeTime() const {
-  const auto millis = ParseInt64(attachments.Find(TableId(), "", kUpgradeTimeKey));
-  if (!millis) return std::nullopt;
-  return Timestamp(std::chrono::milliseconds(*millis));
+  return attachments.FindTime(kUpgradeTimeKey);
 }
 
 void State::Impl::NoteUpgradeTime(Timestamp time, Unit& unit) {
-  if (UpgradeTime()) return;
-  attachments.Apply(
-      TableId(), {{"", kUpgradeTimeKey, std::to_string(time.time_since_epoch().count())}}, unit);
+  if (!UpgradeTime()) attachments.SetTime(kUpgradeTimeKey, time, unit);
 }
 
 std::vector<std::string> State::HoldDeletionsAfterUpgrade(bool restored, Now now, Unit& unit) {

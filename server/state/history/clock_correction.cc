@@ -21,6 +21,22 @@ std::string ClockCorrectionKey(Timestamp time) {
   return fmt::format("skep.clock.{}", time.time_since_epoch().count());
 }
 
+// Two more, with a time as their value. The first is the latest time that was moved back, until the
+// clock reaches it. No state before the second is known by its time.
+constexpr char kClockLeadKey[] = "skep.clock.lead";
+constexpr char kClockTrustedKey[] = "skep.clock.trusted";
+
+// A clock that was put right passes through the times that were moved back. One that leaps over
+// them was behind, so those times were true, and the changes are now dated too early.
+void WatchForLeap(State::Impl& s, Timestamp now, Unit& unit) {
+  if (s.attachments.FindTime(kClockTrustedKey) > now + kClockPatience)
+    s.attachments.SetTime(kClockTrustedKey, now, unit);
+  const std::optional<Timestamp> lead = s.attachments.FindTime(kClockLeadKey);
+  if (!lead || now < *lead - kClockPatience / 2) return;
+  s.attachments.SetTime(kClockLeadKey, std::nullopt, unit);
+  if (now >= *lead) s.attachments.SetTime(kClockTrustedKey, now, unit);
+}
+
 }  // namespace
 
 std::optional<Timestamp> State::FutureCommitTime(Now now) const {
@@ -30,19 +46,24 @@ std::optional<Timestamp> State::FutureCommitTime(Now now) const {
 
 void State::CorrectCommitTimes(Now now, Unit& unit) {
   Impl& s = *impl_;
+  WatchForLeap(s, now.wall, unit);
   if (!FutureCommitTime(now)) return s.clock_behind_since.reset();
   if (!s.clock_behind_since) s.clock_behind_since = now.mono;
   if (now.mono < *s.clock_behind_since + kClockPatience) return;
+  s.attachments.SetTime(kClockLeadKey, s.history.earliest_next(), unit);
   const Timestamp time = s.history.PullBack(now.wall, unit.effects());
   s.attachments.Apply(TableId(), {{"", ClockCorrectionKey(time), "true"}}, unit);
   s.clock_behind_since.reset();
 }
 
 absl::Status State::Impl::CheckTimeIsKnown(const TableRow& table, Timestamp time) const {
-  const Timestamp next = history.NextChange(table.id, time);
-  if (attachments.Find(TableId(), "", ClockCorrectionKey(next)).empty()) return absl::OkStatus();
+  Timestamp next = attachments.FindTime(kClockTrustedKey).value_or(time);
+  if (time >= next) {
+    next = history.NextChange(table.id, time);
+    if (attachments.Find(TableId(), "", ClockCorrectionKey(next)).empty()) return absl::OkStatus();
+  }
   return MakeError(ErrorReason::kNotEnoughHistory,
-                   fmt::format("{} has no known state at {}, because the server's clock was ahead; "
+                   fmt::format("{} has no known state at {}, because the server's clock was wrong; "
                                "give a version, or a time from {} on",
                                table.name.ToString(),
                                FormatRfc3339(time),

@@ -116,8 +116,10 @@ absl::StatusOr<PastState> State::FindPast(
     TxnId txn, const TableName& name, const HistoryPoint& point, Now now, Unit& unit) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(const PinnedTable table, PinHistory(s, txn, name, now, unit));
-  if (const Timestamp* const time = std::get_if<Timestamp>(&point))
+  if (const Timestamp* const time = std::get_if<Timestamp>(&point)) {
+    CorrectCommitTimes(now, unit);
     SKEP_RETURN_IF_ERROR(s.CheckTimeIsKnown(table.row, *time));
+  }
   // Not a published list, which would lack the versions of the open write batch.
   PastState current{table.row};
   current.write_ids = {

@@ -64,6 +64,29 @@ TEST_F(ClockCorrection, TimesRecoverAfterTheClockWasAhead) {
   EXPECT_EQ(At(fifth).value().version, 5);
 }
 
+TEST_F(ClockCorrection, TimesAreRefusedAfterTheClockWasLongBehind) {
+  const Timestamp first = Insert();
+  Insert();
+  server_.ShiftClock(-std::chrono::hours(2));
+  Wait(0);
+  Wait(10);
+  server_.Restart();
+  server_.ShiftClock(std::chrono::hours(2));
+  EXPECT_THAT(At(first).status(), HasReason(ErrorReason::kNotEnoughHistory));
+  EXPECT_EQ(At(Insert()).value().version, 3);
+}
+
+TEST_F(ClockCorrection, TimesStayKnownWhenTheClockCatchesUp) {
+  server_.ShiftClock(std::chrono::minutes(30));
+  Insert();
+  server_.ShiftClock(-std::chrono::minutes(30));
+  Wait(0);
+  Wait(10);
+  const Timestamp second = Insert();
+  for (int minute = 0; minute < 30; ++minute) Wait(1);
+  EXPECT_EQ(At(second).value().version, 2);
+}
+
 TEST_F(ClockCorrection, AClockThatIsBrieflyBehindChangesNoTime) {
   Insert();
   const auto before = server_.stored().history;
