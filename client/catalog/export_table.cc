@@ -375,7 +375,7 @@ absl::StatusOr<ImportedTable> ImportExport(Session& session,
                     .txns = "all"};
   SKEP_RETURN_IF_ERROR(ChooseLocation(session, file_system, spec));
   ImportedTable entry{spec.name.ToString(), spec.location, ImportedTable::Outcome::kImported};
-  entry.found.notes = HoldDeletingProperties(spec.definition->properties);
+  entry.found.notes = HoldDeletingProperties(spec.name, spec.definition->properties);
   if (options.dry_run) {
     SKEP_RETURN_IF_ERROR(VerifyExport(file_system, manifest, options.directory));
     return entry;

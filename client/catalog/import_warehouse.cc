@@ -164,7 +164,7 @@ class WarehouseImport {
     if (const auto list = write_ids_.find(name); list != write_ids_.end())
       spec.write_ids = list->second;
     std::vector<std::string> held;
-    if (spec.definition) held = HoldDeletingProperties(spec.definition->properties);
+    if (spec.definition) held = HoldDeletingProperties(spec.name, spec.definition->properties);
     SKEP_ASSIGN_OR_RETURN(entry.found, session_.RegisterTable(spec));
     entry.found.notes.insert(entry.found.notes.end(), held.begin(), held.end());
     entry.outcome = Outcome::kImported;

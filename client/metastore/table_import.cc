@@ -180,7 +180,8 @@ absl::StatusOr<RegisteredTable> TableImport::Copy(bool exists) {
   RegisteredTable found{.partitions = std::ssize(listed),
                         .notes = {"an earlier import of it was completed"}};
   if (!exists) {
-    const std::vector<std::string> held = HoldDeletingProperties(table_.row.properties);
+    const std::vector<std::string> held =
+        HoldDeletingProperties(table_.row.name, table_.row.properties);
     SKEP_ASSIGN_OR_RETURN(found, Define());
     found.notes.insert(found.notes.end(), held.begin(), held.end());
   }

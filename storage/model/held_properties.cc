@@ -22,13 +22,16 @@ bool NeedsConfirmation(std::string_view key, std::string_view value) {
 std::string HeldPropertyName(std::string_view key) { return std::string(kHeldPrefix).append(key); }
 
 std::vector<std::string> HoldDeletingProperties(
-    Properties& properties, const std::function<bool(const std::string& key)>& stays) {
+    const TableName& table,
+    Properties& properties,
+    const std::function<bool(const std::string& key)>& stays) {
   std::vector<std::string> notes;
   for (const auto& [key, value] : Properties(properties)) {
     if (!NeedsConfirmation(key, value) || (stays && stays(key))) continue;
     properties.erase(key);
     properties[HeldPropertyName(key)] = value;
-    notes.push_back(DescribeHeldProperty(key, value) + "; " + HeldPropertyRemedy(key, value));
+    notes.push_back(DescribeHeldProperty(key, value) + "; " +
+                    HeldPropertyRemedy(table, key, value));
   }
   return notes;
 }
@@ -43,10 +46,13 @@ std::string DescribeHeldProperty(std::string_view key, std::string_view value) {
                          : "a drop would delete the files at once, without the trash");
 }
 
-std::string HeldPropertyRemedy(std::string_view key, std::string_view value) {
+std::string HeldPropertyRemedy(const TableName& table,
+                               std::string_view key,
+                               std::string_view value) {
   return fmt::format(
-      "confirm it with ALTER TABLE … SET TBLPROPERTIES ('{}'='{}'), or discard it with UNSET "
+      "confirm it with ALTER TABLE {} SET TBLPROPERTIES ('{}'='{}'), or discard it with UNSET "
       "TBLPROPERTIES ('{}')",
+      table.ToString(),
       key,
       Printable(value),
       HeldPropertyName(key));

@@ -18,12 +18,16 @@ std::string HeldPropertyName(std::string_view key);
 // Puts the partitions' retention period and the purge properties on hold, except those for which
 // `stays` is true. Returns a note for each, with what it would remove and how to confirm it.
 std::vector<std::string> HoldDeletingProperties(
-    Properties& properties, const std::function<bool(const std::string& key)>& stays = nullptr);
+    const TableName& table,
+    Properties& properties,
+    const std::function<bool(const std::string& key)>& stays = nullptr);
 
 // What the held property would remove.
 std::string DescribeHeldProperty(std::string_view key, std::string_view value);
 // How to confirm or discard it.
-std::string HeldPropertyRemedy(std::string_view key, std::string_view value);
+std::string HeldPropertyRemedy(const TableName& table,
+                               std::string_view key,
+                               std::string_view value);
 
 // Whether it deletes data, or would if it were not on hold.
 bool IsDeletingProperty(std::string_view key, std::string_view value);

@@ -161,7 +161,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   std::string text;
   for (client::TableInfo& table : promoted) {
     const TableName& name = table.name;
-    for (const std::string& note : HoldDeletingProperties(table.properties))
+    for (const std::string& note : HoldDeletingProperties(name, table.properties))
       run.Warn(name.ToString() + ": " + note);
     tables.push_back(name.ToString());
     text +=

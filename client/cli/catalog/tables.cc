@@ -53,6 +53,7 @@ std::string Announce(const std::string& verb, const v1::Table& table) {
 }
 
 absl::Status FillFromDdl(Run& run,
+                         const TableName& name,
                          const RegisterTable& options,
                          v1::RegisterTableRequest* request) {
   SKEP_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(options.ddl_file));
@@ -61,7 +62,8 @@ absl::Status FillFromDdl(Run& run,
   if (const auto parsed = ddl::ParseCreateTable(text); parsed.ok() && parsed->skipped_constraints)
     run.Warn("the constraints in " + Printable(options.ddl_file) +
              " are not stored; add them with ALTER TABLE in `skepctl sql`");
-  for (const std::string& note : HoldDeletingProperties(spec->properties)) run.Warn(note);
+  for (const std::string& note : HoldDeletingProperties(name, spec->properties))
+    run.Warn(note);
   return client::SetDefinition(*spec, request);
 }
 
@@ -122,7 +124,7 @@ absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
   request.set_location(run.AbsolutePath(options.directory));
   request.set_valid_write_ids(options.write_ids);
   request.set_valid_txns(options.txns);
-  if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(run, options, &request));
+  if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(run, name, options, &request));
   SKEP_RETURN_IF_ERROR(run.global().dry_run
                            ? PrintRegistered(run, "would register", run.Call(inspect))
                            : PrintRegistered(run, "registered", run.Call(request)));

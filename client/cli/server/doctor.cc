@@ -156,7 +156,9 @@ class Examination {
     Add("retention",
         TableOf(table.name()) + ": " +
             DescribeHeldProperty(kPartitionRetentionProperty, held->second),
-        HeldPropertyRemedy(kPartitionRetentionProperty, held->second));
+        HeldPropertyRemedy({table.name().database(), table.name().table()},
+                           kPartitionRetentionProperty,
+                           held->second));
   }
 
   absl::Status CheckRowIndexes(const v1::Table& table) {

@@ -94,7 +94,7 @@ class Conversion {
     const auto stays = [&](const std::string& key) {
       return OwnsFiles(table_) || set.contains(key);
     };
-    for (const std::string& note : HoldDeletingProperties(properties, stays))
+    for (const std::string& note : HoldDeletingProperties(table_.name, properties, stays))
       context_.environment.warn("once the table is converted, " + note);
     return properties;
   }

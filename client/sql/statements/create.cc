@@ -147,7 +147,7 @@ absl::Status CopyDefinition(Context& context, const Name& original, ddl::CreateT
       definition->properties.emplace(key, value);
     } else if (!definition->properties.contains(key)) {
       context.environment.warn("LIKE does not copy " + Printable(key) +
-                               ", which deletes data; set it if the new table needs it");
+                               ", which is for deleting data; set it if the new table needs it");
     }
   }
   return absl::OkStatus();

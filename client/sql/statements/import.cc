@@ -130,7 +130,7 @@ class Importer {
     if (!manifest_) {
       definition_.external |= external_;
       definition_.location = location_;
-      for (const std::string& note : HoldDeletingProperties(definition_.properties))
+      for (const std::string& note : HoldDeletingProperties(full, definition_.properties))
         context_.environment.warn(note);
       return CreateWithRows(context_, {name_, definition_}, [this](auto& table, auto& before_move) {
         return WriteRows(table, {}, before_move);

@@ -38,7 +38,7 @@ std::vector<std::string> State::HoldDeletionsAfterUpgrade(bool restored, Now now
   };
   for (const auto& [name, id] : s.registry.names()) {
     TableRow row = *s.registry.Find(id);
-    for (const std::string& note : HoldDeletingProperties(row.properties, was_in_effect))
+    for (const std::string& note : HoldDeletingProperties(name, row.properties, was_in_effect))
       notes.push_back(name.ToString() + ": " + note);
     s.ReplaceTable(std::move(row), now, unit);
   }

@@ -154,7 +154,7 @@ class ReplicaCommit {
     TableRow row = *s_.registry.Find(id);
     row.properties.erase(kReplicaProperty);
     row.properties.erase(kReplicaRunProperty);
-    HoldDeletingProperties(row.properties);
+    HoldDeletingProperties(row.name, row.properties);
     s_.ReplaceTable(std::move(row), now_, unit_);
     s_.changes.Record(id, ChangeLog::kEveryPartition, unit_.seq());
     s_.changes.Record(id, "", unit_.seq());
