@@ -75,7 +75,9 @@ void Cleaner::NextEntry() {
         SKEP_ASSIGN_OR_RETURN(task.clean, state.BeginClean(id, now, unit));
         const TableId table = task.clean.table.id;
         SKEP_ASSIGN_OR_RETURN(task.now, state.View(table));
-        SKEP_ASSIGN_OR_RETURN(task.record, state.RecordOf(table, task.clean.row.partition));
+        const std::string& partition = task.clean.row.partition;
+        SKEP_ASSIGN_OR_RETURN(task.record, state.RecordOf(table, partition));
+        task.dropped = !partition.empty() && !state.HasPartition(task.now.table.name, partition);
         return task;
       },
       [this](absl::StatusOr<Task> task) {
@@ -148,6 +150,7 @@ compact::CleanRequest Cleaner::RequestOf(const Task& task, const std::string& di
   };
   request.format = clean.table.format;
   request.recorded = task.record;
+  request.dropped = task.dropped;
   request.poll = [this] { return CheckNotStopping(); };
   return request;
 }

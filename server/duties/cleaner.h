@@ -43,6 +43,7 @@ class Cleaner final : public Duty {
     state::CleanTask clean;
     state::TableView now;  // for aborted directories and the audit
     FileRecord record;
+    bool dropped = false;  // the partition
   };
 
   void Pass() override;

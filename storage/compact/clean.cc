@@ -34,6 +34,19 @@ struct Removable {
   acid::AbortedSelection aborted;
 };
 
+void AddDroppedOriginals(const acid::Listing& listing,
+                         const FileSizes& recorded,
+                         Replacement& replaced) {
+  std::vector<acid::Removal> round;
+  for (const acid::OriginalFile& file : listing.originals) {
+    const auto known = recorded.find(file.relative_path);
+    if (file.size != (known == recorded.end() ? 0 : known->second)) continue;
+    if (std::erase(replaced.unread_originals, file.relative_path) == 0) continue;
+    round.push_back({file.relative_path, acid::RemovalKind::kFile, "its partition was dropped"});
+  }
+  if (!round.empty()) replaced.rounds.insert(replaced.rounds.begin(), std::move(round));
+}
+
 absl::StatusOr<Removable> FindRemovable(fs::FileSystem& fs, const CleanRequest& request) {
   SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListMounted(fs, request));
   Removable found;
@@ -42,6 +55,7 @@ absl::StatusOr<Removable> FindRemovable(fs::FileSystem& fs, const CleanRequest& 
         found.replaced,
         ProveReplacement(
             fs, request.directory, listing, scope->write_ids, scope->visibility, scope->highest));
+    if (request.dropped) AddDroppedOriginals(listing, request.recorded.files, found.replaced);
   }
   if (const auto& scope = request.aborted) {
     found.aborted = acid::SelectAborted(listing, scope->write_ids, scope->visibility);

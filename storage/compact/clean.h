@@ -53,6 +53,8 @@ struct CleanRequest {
   FileFormat format = FileFormat::kOther;
   FileRecord recorded = {};
   std::function<absl::Status()> poll = nullptr;
+  // The partition was dropped, so its `recorded` original files go although nothing has read them.
+  bool dropped = false;
 };
 
 struct CleanFailure {
