@@ -124,11 +124,12 @@ void Purger::Pass() {
                        state::State& state, state::Now now, state::Unit&) {
     Work work{state.PurgeTargets(now.wall), start.value_or(state.Stamp())};
     for (const state::PurgeTarget& target : work.targets) {
-      if (auto contents = state.ContentsIfInherited(target, work.start))
-        work.inherited.emplace(target.table, *std::move(contents));
+      if (auto contents = state.ContentsToVerify(target, work.start))
+        work.contents.emplace(target.table, *std::move(contents));
     }
     if (!due) return work;
     work.places = state.TrashPlaces();
+    work.own_batches = state.BatchesOfDroppedTables();
     work.parents.emplace();
     for (const state::SweepTarget& table : state.SweepTargets())
       work.parents->insert(fs::ParentPath(table.location));
@@ -137,8 +138,8 @@ void Purger::Pass() {
   Ask<Work>(ask, [this](absl::StatusOr<Work> work) {
     if (!work.ok()) return EndPass({work.status()});
     start_ = work->start;
-    inherited_ = std::move(work->inherited);
-    if (work->parents) ExpireDroppedTables(*work->parents);
+    contents_ = std::move(work->contents);
+    if (work->parents) ExpireDroppedTables(*work->parents, work->own_batches);
     const auto go_on = [this, targets = work->targets](const absl::Status& status) {
       if (!status.ok() || targets.empty()) return EndPass({status});
       Purge(targets);
@@ -251,7 +252,8 @@ absl::StatusOr<bool> Purger::ExpireBeside(const std::string& parent,
   return is_left;
 }
 
-void Purger::ExpireDroppedTables(std::set<std::string> parents) {
+void Purger::ExpireDroppedTables(std::set<std::string> parents,
+                                 const std::set<std::string>& own_batches) {
   using std::chrono::milliseconds;
   const milliseconds retention = options_.trash_retention;
   const milliseconds hour = std::chrono::hours(1);
@@ -270,7 +272,10 @@ void Purger::ExpireDroppedTables(std::set<std::string> parents) {
       return batch.reason != compact::TrashReason::kDropped;
     };
     if (!batches.ok() || batches->empty() || std::ranges::any_of(*batches, of_a_table)) continue;
-    const absl::Status status = compact::ExpireTrash(fs_, dir, clock_.Now() - retention);
+    const auto is_due = [&, cutoff = clock_.Now() - retention](const compact::TrashBatch& batch) {
+      return batch.time <= cutoff && !own_batches.contains(batch.PathIn(dir));
+    };
+    const absl::Status status = compact::ExpireBatchesIf(fs_, dir, is_due);
     if (!status.ok())
       Log(LogLevel::kWarn, "purge.failed", {{"path", dir}, {"error", MessageOf(status)}});
   }
@@ -278,8 +283,8 @@ void Purger::ExpireDroppedTables(std::set<std::string> parents) {
 
 absl::StatusOr<bool> Purger::IsInPlace(const state::PurgeTarget& target) {
   if (absl::IsNotFound(fs_.Stat(target.location).status())) return false;
-  const auto contents = inherited_.find(target.table);
-  if (contents == inherited_.end()) return true;
+  const auto contents = contents_.find(target.table);
+  if (contents == contents_.end()) return true;
   SKEP_ASSIGN_OR_RETURN(const bool was_moved, WasMovedAlready(fs_, target, contents->second));
   if (was_moved) return false;
   SKEP_ASSIGN_OR_RETURN(const std::string foreign,
@@ -299,7 +304,7 @@ absl::Status Purger::RemoveTable(state::PurgeTarget& target) {
   const std::string parent = fs::ParentPath(dir);
   SKEP_ASSIGN_OR_RETURN(const bool is_in_place, IsInPlace(target));
   if (is_in_place) {
-    if (!target.trashed || (options_.trash_retention.count() == 0 && !target.undrop)) {
+    if (!target.trashed || (target.retention.count() == 0 && !target.undrop)) {
       Log(LogLevel::kInfo, "purge.delete", {{"path", dir}});
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(dir));
       return fs_.SyncDirectory(parent);
@@ -315,11 +320,28 @@ absl::Status Purger::RemoveTable(state::PurgeTarget& target) {
   return absl::OkStatus();
 }
 
+absl::Status Purger::CheckKeptFiles(const state::PurgeTarget& target) {
+  SKEP_RETURN_IF_ERROR(Annotate(fs_.Stat(target.location).status(),
+                                "the table was dropped with its files kept; put them back"));
+  SKEP_ASSIGN_OR_RETURN(const std::string foreign,
+                        FindForeignPath(fs_, target.location, contents_.at(target.table)));
+  if (foreign.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   Printable(foreign) +
+                       " was not written by the dropped table; use `skepctl register table` for "
+                       "what is there now",
+                   {{"path", foreign}, {"operation", "undrop"}});
+}
+
 absl::StatusOr<Purger::Outcome> Purger::Handle(state::PurgeTarget& target) {
   const std::string dir = PartitionDirectory(target.location, target.partition);
   if (!target.partition.empty()) {
     SKEP_ASSIGN_OR_RETURN(const PurgeOutcome kind, PurgePartition(fs_, target.location, dir));
     return Outcome{kind};
+  }
+  if (target.kept_its_files()) {
+    if (!target.undrop) return Outcome{PurgeOutcome::kGone};
+    return Outcome{PurgeOutcome::kUndropEnded, CheckKeptFiles(target)};
   }
   const bool in_trash = !target.trash_path.empty();
   if (target.undrop && in_trash) {
@@ -371,7 +393,7 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
           const bool is_back =
               status.ok() && outcome.kind == PurgeOutcome::kUndropEnded && outcome.refusal.ok();
           // Only a marker is left, which would else expire in its time.
-          if (is_back && !target.trash_path.empty())
+          if (is_back && !target.trash_path.empty() && !target.kept_its_files())
             compact::ExpireBatch(fs_, fs::ParentPath(target.location), BatchOf(target))
                 .IgnoreError();
         }

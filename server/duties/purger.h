@@ -44,20 +44,22 @@ class Purger final : public Duty {
   struct Work {
     std::vector<state::PurgeTarget> targets;
     state::WorkStamp start;
-    std::map<TableId, state::DroppedContents> inherited = {};
+    std::map<TableId, state::DroppedContents> contents = {};
     // When the trash is due.
     std::optional<std::set<std::string>> parents = {};  // of all transactional tables
     std::vector<state::TrashPlace> places = {};
+    std::set<std::string> own_batches = {};
   };
 
   void Pass() override;
   void Purge(const std::vector<state::PurgeTarget>& targets);
   // Whether the directory is there, and is not another table's by now.
   absl::StatusOr<bool> IsInPlace(const state::PurgeTarget& target);
-  // Each sets `trash_path` and `trash_time` if it leaves the table in the trash.
+  // Sets `trash_path` and `trash_time` if it leaves the table in the trash.
   absl::Status RemoveTable(state::PurgeTarget& target);
+  absl::Status CheckKeptFiles(const state::PurgeTarget& target);
   absl::StatusOr<Outcome> Handle(state::PurgeTarget& target);
-  void ExpireDroppedTables(std::set<std::string> parents);
+  void ExpireDroppedTables(std::set<std::string> parents, const std::set<std::string>& own_batches);
   // Returns the places that need no further look.
   std::vector<state::TrashPlace> ExpirePlaces(const std::vector<state::TrashPlace>& places);
   // Each returns whether batches are left for later.
@@ -70,8 +72,8 @@ class Purger final : public Duty {
   std::map<std::string, Attempts> attempts_;  // by directory
   MonoTime next_expiry_{};
   std::optional<state::WorkStamp> start_;  // as of the first pass
-  // The tables of this pass whose purge an earlier daemon may have carried out.
-  std::map<TableId, state::DroppedContents> inherited_;
+  // Of the tables of this pass whose directories another table may have had.
+  std::map<TableId, state::DroppedContents> contents_;
   std::map<CommitSeq, MonoTime> first_seen_;  // of the places beside which a batch may yet appear
 };
 

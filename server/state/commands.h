@@ -447,6 +447,9 @@ struct PurgeTarget {
   std::string trash_path = {};
   Timestamp trash_time{};
   bool undrop = false;
+  std::chrono::milliseconds retention{0};  // of a table that goes to the trash
+
+  bool kept_its_files() const { return trash_path == location; }
 };
 
 // A table as the newest published unit has it, outside any transaction.

@@ -199,6 +199,9 @@ struct State::Impl {
   void DropTable(TableId id, TxnId by, Now now, Unit& unit);
   // For a dropped table (purge_commands.cc).
   void SchedulePurge(TableId id, bool trash, Unit& unit);
+  void KeepForUndrop(TableId id, Now now, Unit& unit);
+  // Frees its location.
+  void PutInTrash(TableId id, const std::string& path, Timestamp time, Unit& unit);
   bool GoesToTrash(TableId id) const;
   bool HasExpired(const DroppedTableRow& row, Timestamp now) const;
   // Ends the lock requests that wait for the table.

@@ -27,6 +27,8 @@ void State::Seal(Unit& unit) {
   s.marks.Seal(oldest, unit);
   s.row_changes.Seal(unit);
   s.recent_commits.Trim(oldest);
+  for (const DroppedTableRow& row : s.registry.KeptUpTo(oldest))
+    s.PutInTrash(row.id, row.location, row.trash_time, unit);
   for (const TableRow& table : s.registry.Seal(oldest, unit)) {
     const TableId id = table.id;
     s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);

@@ -10,6 +10,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/dropped_contents.h"
 #include "server/state/catalog/roots.h"
 #include "server/state/commands.h"
 #include "server/state/delegation_tokens.h"
@@ -18,7 +19,6 @@
 #include "server/state/notifications/notification_log.h"
 #include "server/state/replicas/replica_change.h"
 #include "storage/model/stored_state.h"
-#include "server/state/catalog/dropped_contents.h"
 
 namespace skep::state {
 
@@ -273,8 +273,12 @@ class State {
   };
   std::vector<Changed> ChangedSince(CommitSeq since) const;
   std::vector<PurgeTarget> PurgeTargets(Timestamp now = {}) const;
-  // Set if the target is a table in its place that was dropped, or was being created, at `start`.
-  std::optional<DroppedContents> ContentsIfInherited(const PurgeTarget& target, const WorkStamp& start) const;
+  // Set if another table may have had the target's directory: it was dropped, or was being created,
+  // at `start`, or it has kept its files and is to come back.
+  std::optional<DroppedContents> ContentsToVerify(const PurgeTarget& target,
+                                                  const WorkStamp& start) const;
+  // The paths of the trash batches that expire as targets.
+  std::set<std::string> BatchesOfDroppedTables() const;
   // Also those that must wait.
   int64_t PendingPurges() const;
   // The target's directory is gone, or at its `trash_path`. No-op for a partition that has been
@@ -351,7 +355,10 @@ class State {
   TrashLimits ExpireHistory(TableId table, Now now, Unit& unit);
   // Gives up its past states and its statistics, and has the sweeper empty its trash. That
   // includes the `batches` of these times, even if the clock has gone back since they were made.
-  absl::Status EraseHistoryOf(const TableName& name, const std::set<Timestamp>& batches, Now now, Unit& unit);
+  absl::Status EraseHistoryOf(const TableName& name,
+                              const std::set<Timestamp>& batches,
+                              Now now,
+                              Unit& unit);
 
   // -- where else a table's rows may be (row_places.cc)
   // Looks at every table.

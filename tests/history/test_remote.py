@@ -83,5 +83,6 @@ class ExpiryOnS3(FaultTest, HistoryCase):
         self.clean()
         trash, base = sorted(names())
         self.assertEqual(trash, ".skep-trash")
+        self.sql("ALTER TABLE t SET TBLPROPERTIES ('skep.history.retention' = '3s')")  # which outlasts the drop
         self.ctl("drop", "table", self.table, "--yes")
         wait_for(lambda: list(names()) == [base], "the expiry")

@@ -3,6 +3,7 @@
 import json
 import shutil
 from datetime import UTC, datetime
+from unittest import mock
 
 from harness import times_out, wait_for
 from history_case import PLAIN, HistoryCase
@@ -252,8 +253,16 @@ class Expiry(HistoryCase):
         self.daemon.wait()
         self.start_daemon()
         self.assertEqual(self.send(holder, "SELECT k FROM t FOR SYSTEM_VERSION AS OF 1; COMMIT"), [[1]])
-        wait_for(lambda: self.batches(self.place / "p=1") == [foreign], "the expiry")
         wait_for(lambda: "trash.kept" in (self.home / "log").read_text(), "the warning")
+        self.assertEqual(self.sql("UNDROP TABLE t; SELECT k FROM t FOR SYSTEM_VERSION AS OF 1"), [[1]])
+        self.stop_daemon()
+        with mock.patch.object(type(self), "daemon_options", ("--cleaner.enabled", "false")):
+            self.start_daemon()
+        self.sql("ALTER TABLE t UNSET TBLPROPERTIES ('skep.history.retention')")
+        self.ctl("drop", "table", self.table, "--yes")
+        self.stop_daemon()
+        self.start_daemon()
+        wait_for(lambda: self.batches(self.place / "p=1") == [foreign], "the expiry")
         self.assertTrue(self.batches(held / "p=1"))
         self.assertTrue(list(self.place.glob("p=1/base_*/bucket_*")))
 

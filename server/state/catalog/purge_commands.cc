@@ -46,13 +46,8 @@ void FinishTablePurge(State::Impl& s, const PurgeTarget& target, Unit& unit) {
   Registry& registry = s.registry;
   if (registry.trashed().contains(target.table)) return registry.ExpireTrashed(target.table, unit);
   if (registry.Dropped(target.table) == nullptr) return;
-  DroppedTableRow row = *registry.Dropped(target.table);
   if (target.trash_path.empty()) return registry.FinishPurge(target.table, unit);
-  s.retired.Retire(*registry.RowOfDropped(row.id), s.write_ids.AbortedOf(row.id), unit);
-  row.purge = false;
-  row.trash_path = target.trash_path;
-  row.trash_time = target.trash_time;
-  registry.UpdateDropped(std::move(row), unit);
+  s.PutInTrash(target.table, target.trash_path, target.trash_time, unit);
 }
 
 }  // namespace
@@ -63,6 +58,25 @@ void State::Impl::SchedulePurge(TableId id, bool trash, Unit& unit) {
   ForgetTrashIn(row.location, unit);
   NotePurge(*this, row, unit);
   row.purge = true;
+  row.trash_time = {};
+  registry.UpdateDropped(std::move(row), unit);
+}
+
+void State::Impl::KeepForUndrop(TableId id, Now now, Unit& unit) {
+  const TableRow& table = *registry.RowOfDropped(id);
+  if (!IsTransactional(table.kind) || RetentionOf(table).trash.count() == 0) return;
+  attachments.Apply(id, {{"", kTrashAttachment, ""}}, unit);  // of an earlier drop
+  DroppedTableRow row = *registry.Dropped(id);
+  row.trash_time = now.wall;
+  registry.UpdateDropped(std::move(row), unit);
+}
+
+void State::Impl::PutInTrash(TableId id, const std::string& path, Timestamp time, Unit& unit) {
+  retired.Retire(*registry.RowOfDropped(id), write_ids.AbortedOf(id), unit);
+  DroppedTableRow row = *registry.Dropped(id);
+  row.purge = false;
+  row.trash_path = path;
+  row.trash_time = time;
   registry.UpdateDropped(std::move(row), unit);
 }
 
@@ -71,8 +85,7 @@ bool State::Impl::GoesToTrash(TableId id) const {
 }
 
 bool State::Impl::HasExpired(const DroppedTableRow& row, Timestamp now) const {
-  const auto retention =
-      std::min(options.trash_retention(), RetentionOf(*registry.RowOfDropped(row.id)).trash);
+  const auto retention = RetentionOf(*registry.RowOfDropped(row.id)).trash;
   return row.rests_in_trash() && row.trash_time <= now - retention;
 }
 
@@ -85,7 +98,9 @@ std::vector<PurgeTarget> State::PurgeTargets(Timestamp now) const {
     if (!is_due || !s.CheckRootOf(row.location).ok()) continue;
     targets.push_back(TargetOfDropped(row));
     if (!s.GoesToTrash(id)) continue;
-    const int64_t high = s.registry.RowOfDropped(id)->next_write_id.value() - 1;
+    const TableRow& table = *s.registry.RowOfDropped(id);
+    targets.back().retention = s.RetentionOf(table).trash;
+    const int64_t high = table.next_write_id.value() - 1;
     targets.back().trashed = {.table = row.name, .ids = {high, {}, s.write_ids.AbortedOf(id)}};
   }
   for (const auto& [id, row] : s.registry.trashed()) {
@@ -107,14 +122,27 @@ std::vector<PurgeTarget> State::PurgeTargets(Timestamp now) const {
   return targets;
 }
 
-std::optional<DroppedContents> State::ContentsIfInherited(const PurgeTarget& target,
-                                                          const WorkStamp& start) const {
-  if (!target.partition.empty() || !target.trash_path.empty()) return std::nullopt;
+std::optional<DroppedContents> State::ContentsToVerify(const PurgeTarget& target,
+                                                       const WorkStamp& start) const {
+  if (!target.partition.empty()) return std::nullopt;
   const TableRow& row = *impl_->registry.RowOfDropped(target.table);
-  if (row.uncommitted() ? row.id >= start.next_table : target.dropped_seq > start.seq)
-    return std::nullopt;
+  const bool is_inherited =
+      target.trash_path.empty() &&
+      (row.uncommitted() ? row.id < start.next_table : target.dropped_seq <= start.seq);
+  if (!is_inherited && !(target.undrop && target.kept_its_files())) return std::nullopt;
   return DroppedContents{
       row.next_write_id, impl_->write_ids.AbortedOf(row.id), impl_->files.AllOf(row)};
+}
+
+std::set<std::string> State::BatchesOfDroppedTables() const {
+  std::set<std::string> batches;
+  for (const auto* tables : {&impl_->registry.trashed(), &impl_->registry.dropped()}) {
+    for (const auto& [id, row] : *tables) {
+      if (!KeepsFilesInPlace(row))
+        batches.insert(row.trash_path.substr(0, row.trash_path.rfind('/')));
+    }
+  }
+  return batches;
 }
 
 int64_t State::PendingPurges() const {

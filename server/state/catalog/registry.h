@@ -37,6 +37,12 @@ auto FindOverlap(const Map& directories, const std::string& location) {
 // order; empty for a table without any. Errors: kInvalidRequest naming what is expected.
 absl::StatusOr<std::string> CanonicalPartition(const TableRow& table, std::string_view partition);
 
+// A table that is dropped with its files kept can be brought back too. Its `trash_time` is that of
+// the drop. Once no snapshot reads it, it counts as being in the trash, but at its own location.
+inline bool KeepsFilesInPlace(const DroppedTableRow& row) {
+  return row.trash_path.empty() ? row.trash_time != Timestamp() : row.trash_path == row.location;
+}
+
 // Tables by id, name and location, with their partitions; dropped ones as long as an older snapshot
 // lives; and names held for a registration under way. Confined to the loop thread.
 class Registry {
@@ -103,6 +109,8 @@ class Registry {
   const std::map<TableId, DroppedTableRow>& trashed() const { return trashed_; }
   // Replaces the row of a table in either of those. One that is to be purged keeps its location.
   void UpdateDropped(DroppedTableRow row, Unit& unit);
+  // Those with KeepsFilesInPlace that Seal would forget.
+  std::vector<DroppedTableRow> KeptUpTo(CommitSeq oldest) const;
   // The next Seal forgets it.
   void ExpireTrashed(TableId id, Unit& unit);
   // `row` has the id of a dropped table, and a name and a location that are free.

@@ -36,6 +36,15 @@ void Registry::UpdateDropped(DroppedTableRow row, Unit& unit) {
   LinkDropped(std::move(row));
 }
 
+std::vector<DroppedTableRow> Registry::KeptUpTo(CommitSeq oldest) const {
+  std::vector<DroppedTableRow> kept;
+  for (const auto& [seq, id] : dropped_by_age_) {
+    if (seq > oldest) break;
+    if (KeepsFilesInPlace(dropped_.at(id))) kept.push_back(dropped_.at(id));
+  }
+  return kept;
+}
+
 void Registry::ExpireTrashed(TableId id, Unit& unit) {
   // Its location has been retired already, and may be another table's by now.
   kept_.at(id).row = {.id = id};

@@ -440,6 +440,7 @@ void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
   damaged.erase(damaged.lower_bound({id, ""}), damaged.lower_bound({id.Next(), ""}));
   KeepDatabase(name.database, unit);
   registry.Drop(id, unit);
+  KeepForUndrop(id, now, unit);
 }
 
 void State::Impl::EndWaiters(const TableRow& table,

@@ -184,6 +184,7 @@ class CopyFinder {
       for (const auto& [id, row] : *tables) {
         const TableRow* const former = s_.registry.RowOfDropped(id);
         if (former != nullptr && !IsTransactional(former->kind)) continue;
+        if (row.trash_path == row.location && IsInUse(s_, row.location)) continue;
         if (Covers(row.name.ToString(), row.dropped_seq.value()) ||
             (former != nullptr && (IsRelatedView(*former) || MayShareSource(*former))) ||
             places.contains(UsualLocation(row.location)) ||

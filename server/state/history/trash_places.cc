@@ -1,5 +1,6 @@
 // The directories whose trash the purger expires, because no sweep visits them.
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -90,11 +91,13 @@ std::vector<TrashPlace> State::TrashPlaces() const {
     if (OwnsFiles(table)) places.push_back({.directory = table.location});
   }
   const CommitSeq oldest = s.live.OldestOr(s.published);
+  std::set<std::string_view> restorable;  // UNDROP brings these back with their history
+  for (const auto& [id, row] : s.registry.trashed()) restorable.insert(row.trash_path);
   std::erase_if(places, [&](const TrashPlace& place) {
     if (!s.CheckRootOf(place.directory).ok()) return true;
     // A table that has been registered there has its own rules for the trash.
     return place.kind != TrashPlace::Kind::kBeside &&
-           (place.seq > oldest ||
+           (place.seq > oldest || restorable.contains(place.directory) ||
             !s.registry.CheckLocation({}, place.directory, /*external=*/true).ok());
   });
   const Timestamp upgraded = s.UpgradeTime().value_or(Timestamp());

@@ -17,7 +17,8 @@ const DroppedTableRow* LastDroppedAs(const State::Impl& s, const TableName& name
   const DroppedTableRow* last = nullptr;
   for (const auto* tables : {&s.registry.trashed(), &s.registry.dropped()}) {
     for (const auto& [id, row] : *tables) {
-      const bool is_kept = row.undrop || row.rests_in_trash() || (row.purge && s.GoesToTrash(id));
+      const bool is_kept = row.undrop || row.rests_in_trash() || KeepsFilesInPlace(row) ||
+                           (row.purge && s.GoesToTrash(id));
       if (row.name != name || !is_kept || s.HasExpired(row, now)) continue;
       if (s.registry.RowOfDropped(id)->created_seq == row.dropped_seq)
         continue;  // a failed creation
@@ -41,12 +42,10 @@ absl::StatusOr<std::string> LocationForUndrop(const Registry& registry, const Ta
 absl::Status NothingToUndrop(const TableName& name) {
   return MakeError(ErrorReason::kNoSuchTable,
                    "the trash has no transactional table that was dropped as " + name.ToString() +
-                       "; it keeps one for cleaner.trash_retention, or a quarter of its "
-                       "skep.erase.within, unless it was dropped with "
-                       "PURGE or with its files kept. To bring back an external table, find its "
-                       "files with `skepctl trash list` in the directory above its location, move "
-                       "them back with "
-                       "`skepctl trash restore`, and create the table again",
+                       "; it keeps one for the table's retention, unless it was dropped with PURGE "
+                       "or the trash was emptied. To bring back an external table, find its files "
+                       "with `skepctl trash list` in the directory above its location, move them "
+                       "back with `skepctl trash restore`, and create the table again",
                    {{"table", name.ToString()}});
 }
 
@@ -70,7 +69,11 @@ absl::StatusOr<UndropProgress> State::Undrop(const TableName& name,
                      {{"name", name.ToString()}});
   }
   SKEP_RETURN_IF_ERROR(s.CheckRootOf(row.location));
-  if (row.rests_in_trash()) {
+  if (row.rests_in_trash() && KeepsFilesInPlace(row)) {
+    SKEP_RETURN_IF_ERROR(
+        Annotate(s.registry.CheckFree(name, row.location, {}),
+                 name.ToString() + " was dropped with its files kept, and needs their directory"));
+  } else if (row.rests_in_trash()) {
     SKEP_ASSIGN_OR_RETURN(row.location,
                           LocationForUndrop(s.registry, *s.registry.RowOfDropped(row.id)));
   }
@@ -92,6 +95,7 @@ void State::FinishUndrop(TableId table, const absl::Status& outcome, Unit& unit)
   row.location = dropped.location;
   // A stalled writer of another table that was there must not meet its write id again.
   row.next_write_id = std::max(row.next_write_id, s.retired.FirstWriteIdAt(row.location));
+  s.ForgetTrashIn(row.location, unit);
   s.registry.Undrop(std::move(row), unit);
   s.changes.Record(table, "", unit.seq());
   unit.events().Add(TableAddedEvent{s.EventTableOf(table), true});

@@ -455,10 +455,6 @@ absl::Status ExpireBatchesIf(fs::FileSystem& fs,
   return left.ok() && left->empty() ? fs.RemoveTree(trash) : absl::OkStatus();
 }
 
-absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff) {
-  return ExpireBatchesIf(fs, dir, [&](const TrashBatch& batch) { return batch.time <= cutoff; });
-}
-
 absl::Status ExpireBatch(fs::FileSystem& fs, const std::string& dir, const TrashBatch& batch) {
   return ExpireBatchesIf(
       fs, dir, [&](const TrashBatch& one) { return one.Name() == batch.Name(); });

@@ -92,10 +92,8 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
                                                           const TrashBatch& batch,
                                                           const std::string& destination);
 
-// Deletes the batches made at or before `cutoff`, and the trash itself if that empties it. Keeps
-// one whose move or restore can still be finished. Must not run concurrently with MoveToTrash.
-absl::Status ExpireTrash(fs::FileSystem& fs, const std::string& dir, Timestamp cutoff);
-// The same for the batches that `is_due` selects.
+// Deletes the batches that `is_due` selects, and the trash itself if that empties it. Keeps one
+// whose move or restore can still be finished. Must not run concurrently with MoveToTrash.
 using TrashFilter = std::function<bool(const TrashBatch&)>;
 absl::Status ExpireBatchesIf(fs::FileSystem& fs, const std::string& dir, const TrashFilter& is_due);
 // The same for one batch, which need not exist.

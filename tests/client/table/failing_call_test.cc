@@ -153,7 +153,8 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
     const std::vector<TxnId> ended = {TxnId(kFirstCompaction)};
     SKEP_ASSIGN_OR_RETURN(const auto swept, compact::SweepTemporary(fs, directory(), ended));
     if (!swept.failed.empty()) return swept.failed.front().status;
-    return trash_time ? compact::ExpireTrash(fs, directory(), *trash_time) : absl::OkStatus();
+    const auto is_due = [&](const compact::TrashBatch& batch) { return batch.time <= trash_time; };
+    return trash_time ? compact::ExpireBatchesIf(fs, directory(), is_due) : absl::OkStatus();
   }
 
   // Runs `operation` from the current state once for each call that it makes, with that call
