@@ -181,7 +181,7 @@ void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& un
   const bool restored = !backend_.UnreviewedRestore().empty();
   for (const std::string& note : state.HoldDeletionsAfterUpgrade(restored, now, unit))
     Log(LogLevel::kWarn, "retention.held", {{"note", note}});
-  roots_.Load(state);
+  roots_.Load(state, facts_.store_id);
   duties::FinishMovesAtStart(fs_, state, unit);
   checker_->SuspendTables(state, before.suspended);
   if (before.name.empty()) return;

@@ -1,5 +1,6 @@
 #include "server/duties/root_identity.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,18 +19,19 @@ bool IsDenied(const absl::Status& status) {
   return fs::FaultOf(status) == fs::StorageFault::kDenied;
 }
 
-RootMarker FirstMarker(const std::string& root, Random& random) {
-  return {.root = root, .id = fmt::format("{:016x}", random.NextUint64()), .generation = 1};
-}
+// Begins the ids of a store's markers, so that it knows one that a kill kept it from recording.
+std::string MarkerPrefixOf(uint64_t store) { return fmt::format("{:08x}", store & UINT32_MAX); }
 
 }  // namespace
 
 RootIdentity::RootIdentity(fs::FileSystem& fs,
                            Random& random,
+                           Store store,
                            RootMarker stored,
                            std::vector<std::string> witnesses)
     : fs_(fs),
       random_(random),
+      store_(std::move(store)),
       root_(stored.root),
       marker_(std::move(stored)),
       witnesses_(std::move(witnesses)) {}
@@ -76,6 +78,26 @@ absl::StatusOr<size_t> RootIdentity::CountPresent(const std::vector<std::string>
   return present;
 }
 
+RootMarker RootIdentity::FirstMarker() {
+  const auto id = fmt::format("{}{:08x}", MarkerPrefixOf(store_.id), random_.NextUint64() >> 32);
+  return {.root = root_, .id = id, .generation = 1};
+}
+
+absl::Status RootIdentity::CheckNotForeign() {
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (!store_.is_empty || accepted_) return absl::OkStatus();
+  }
+  const auto ids = fs::ListRootMarkerIds(fs_, root_);
+  if (!ids.ok()) return IsDenied(ids.status()) ? absl::OkStatus() : ids.status();
+  const auto is_own = [this](const std::string& id) {
+    return id.starts_with(MarkerPrefixOf(store_.id)) ||
+           std::ranges::count(store_.markers, id, &RootMarker::id) > 0;
+  };
+  return ids->empty() || std::ranges::any_of(*ids, is_own) ? absl::OkStatus()
+                                                           : fs::ForeignRoot(root_);
+}
+
 absl::Status RootIdentity::Check() {
   RootMarker marker;
   std::vector<std::string> witnesses;
@@ -84,7 +106,8 @@ absl::Status RootIdentity::Check() {
     marker = marker_;
     if (marker.id.empty()) witnesses = witnesses_;
   }
-  if (witnesses.empty()) return Note(marker, fs::CheckRootMarker(fs_, marker));
+  if (!marker.id.empty()) return Note(marker, fs::CheckRootMarker(fs_, marker));
+  if (witnesses.empty() || fs::IsForeignRoot(problem())) return Note(marker, CheckNotForeign());
   SKEP_ASSIGN_OR_RETURN(const size_t present, CountPresent(witnesses, 1));
   if (present > 0) return Note(marker, absl::OkStatus());
   return Note(marker,
@@ -108,7 +131,8 @@ void RootIdentity::PrepareForChange() {
     if (!marker_.id.empty() || adoption_tried_) return;
   }
   const absl::MutexLock writing(&writing_);
-  if (marker().id.empty()) AdoptLocked().IgnoreError();  // Refresh tries again, and reports it
+  // Refresh tries again, and reports a failure.
+  if (marker().id.empty() && Check().ok()) AdoptLocked().IgnoreError();
 }
 
 // A mount point may hold a few tables, which an earlier release has created there.
@@ -122,7 +146,7 @@ absl::Status RootIdentity::AdoptLocked() {
   SKEP_ASSIGN_OR_RETURN(const size_t present, CountPresent(witnesses, half));
   absl::Status status =
       present < half ? absl::FailedPreconditionError("most directories of its tables are missing")
-                     : WriteLocked(FirstMarker(root_, random_));
+                     : WriteLocked(FirstMarker());
   const absl::MutexLock lock(&mutex_);
   adoption_tried_ = !absl::IsNotFound(status);
   return status;
@@ -157,10 +181,11 @@ absl::Status RootIdentity::Refresh(bool advance) {
 absl::Status RootIdentity::Accept() {
   const absl::MutexLock writing(&writing_);
   if (!marker().id.empty() && Check().ok()) return absl::OkStatus();
-  absl::Status written = WriteLocked(FirstMarker(root_, random_));
+  absl::Status written = WriteLocked(FirstMarker());
   if (IsDenied(written)) {
     const absl::MutexLock lock(&mutex_);
     marker_ = {.root = root_};
+    accepted_ = true;
   } else if (absl::IsNotFound(written)) {
     return Annotate(written, "the root must exist; if it is gone for good, create it empty");
   } else if (!written.ok()) {

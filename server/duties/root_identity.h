@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,9 +19,16 @@ namespace skep::duties {
 // directories of its tables. Thread-safe.
 class RootIdentity {
  public:
+  struct Store {
+    uint64_t id = 0;
+    bool is_empty = false;                 // it had no transactional table at the start
+    std::vector<RootMarker> markers = {};  // of all its roots
+  };
+
   // `fs` and `random` must outlive it. `witnesses` are directories that the root should have.
   RootIdentity(fs::FileSystem& fs,
                Random& random,
+               Store store,
                RootMarker stored,
                std::vector<std::string> witnesses);
 
@@ -44,6 +52,9 @@ class RootIdentity {
   absl::Status Accept();
 
  private:
+  RootMarker FirstMarker();
+  // For a root without a marker or tables. Errors: fs::ForeignRoot; those of the filesystem.
+  absl::Status CheckNotForeign();
   // Counts up to `enough`. A directory that may not be seen counts as present.
   absl::StatusOr<size_t> CountPresent(const std::vector<std::string>& witnesses, size_t enough);
   absl::Status AdoptLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(writing_);
@@ -53,6 +64,7 @@ class RootIdentity {
 
   fs::FileSystem& fs_;
   Random& random_;
+  const Store store_;
   const std::string root_;
   absl::Mutex writing_;  // held during I/O; taken before mutex_
   mutable absl::Mutex mutex_;
@@ -60,6 +72,7 @@ class RootIdentity {
   std::vector<std::string> witnesses_ ABSL_GUARDED_BY(mutex_);
   absl::Status problem_ ABSL_GUARDED_BY(mutex_);
   bool found_ ABSL_GUARDED_BY(mutex_) = false;
+  bool accepted_ ABSL_GUARDED_BY(mutex_) = false;
   bool adoption_tried_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

@@ -29,9 +29,10 @@ class WarehouseRoots::Watcher {
   Watcher(fs::FileSystem& fs,
           Random& random,
           const state::State& state,
+          const RootIdentity::Store& store,
           const RootMarker& stored,
           bool configured)
-      : identity_(fs, random, stored, state.DirectoriesIn(stored.root, kMaxWitnesses)),
+      : identity_(fs, random, store, stored, state.DirectoriesIn(stored.root, kMaxWitnesses)),
         configured_(configured),
         marked_at_(state.Stamp()) {}
 
@@ -117,19 +118,20 @@ WarehouseRoots::WarehouseRoots(std::vector<std::string> configured,
 
 WarehouseRoots::~WarehouseRoots() = default;
 
-void WarehouseRoots::Load(const state::State& state) {
+void WarehouseRoots::Load(const state::State& state, uint64_t store_id) {
   const std::vector<RootMarker> stored = state.RootMarkers();
+  const RootIdentity::Store store{store_id, state.SweepTargets().empty(), stored};
   for (const std::string& root : configured_) {
     const auto known = std::ranges::find(stored, root, &RootMarker::root);
     const RootMarker marker = known != stored.end() ? *known : RootMarker{.root = root};
-    watchers_.push_back(std::make_unique<Watcher>(fs_, random_, state, marker, true));
+    watchers_.push_back(std::make_unique<Watcher>(fs_, random_, state, store, marker, true));
   }
   for (const RootMarker& marker : stored) {
     const auto overlaps = [&](const std::string& root) {
       return fs::IsInside(root, marker.root) || fs::IsInside(marker.root, root);
     };
     if (std::ranges::none_of(configured_, overlaps) && !state.DirectoriesIn(marker.root, 1).empty())
-      watchers_.push_back(std::make_unique<Watcher>(fs_, random_, state, marker, false));
+      watchers_.push_back(std::make_unique<Watcher>(fs_, random_, state, store, marker, false));
   }
   const std::vector<TableName> outside = state.TablesOutside(configured_);
   for (size_t i = 0; i < std::min(outside.size(), kMaxLoggedTables); ++i) {

@@ -23,7 +23,7 @@ class WarehouseRoots {
   ~WarehouseRoots();
 
   // Does no I/O. Logs the transactional tables that lie outside the configured roots.
-  void Load(const state::State& state);
+  void Load(const state::State& state, uint64_t store_id);
   // The references must outlive the tasks of the executors.
   void Start(CommandPort& port, const Duties::ExecutorFor& executor_for, Clock& clock);
   // Advances the local markers past the last writes. Waits at most `limit`.

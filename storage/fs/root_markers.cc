@@ -60,6 +60,16 @@ absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& mar
           "is an older copy: its marker has generation {}, not {}", newest, marker.generation));
 }
 
+absl::StatusOr<std::set<std::string>> ListRootMarkerIds(FileSystem& fs, const std::string& root) {
+  SKEP_ASSIGN_OR_RETURN(const auto entries, ListOrEmpty(fs, JoinPath(root, kRootMarkerDir)));
+  std::set<std::string> ids;
+  for (const DirEntry& entry : entries) {
+    const std::vector<std::string_view> parts = SplitText(entry.name, '.');
+    if (parts.size() == 2 && ParseInt64(parts[1])) ids.emplace(parts[0]);
+  }
+  return ids;
+}
+
 absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker) {
   const std::string path = MarkerPath(marker, marker.generation);
   if (marker.generation == 1) {
@@ -93,5 +103,18 @@ absl::Status UnrecognizedRoot(const std::string& root, std::string_view finding)
 bool IsUnrecognizedRoot(const absl::Status& status) {
   return MetadataOf(status)["errno"] == "ENOMEDIUM";
 }
+
+absl::Status ForeignRoot(const std::string& root) {
+  return MakeError(
+      ErrorReason::kStorageUnreadable,
+      fmt::format("the warehouse root {0} has the marker of another store, and this daemon's store "
+                  "has no tables there; mount that store or correct store.path, and restart skepd. "
+                  "If that store is lost, use `skepd restore`. Without a backup, run `skepctl "
+                  "accept-warehouse {0}` and then `skepctl import {0}`",
+                  Printable(root)),
+      {{"path", root}, {"errno", "ENOMEDIUM"}, {"marker", "foreign"}});
+}
+
+bool IsForeignRoot(const absl::Status& status) { return MetadataOf(status)["marker"] == "foreign"; }
 
 }  // namespace skep::fs

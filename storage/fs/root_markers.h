@@ -5,6 +5,7 @@
 // their own.
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,9 @@ absl::Status CheckRootMarker(FileSystem& fs, const RootMarker& marker);
 // The same, but returns the newest generation and always lists the markers.
 absl::StatusOr<int64_t> ReadRootGeneration(FileSystem& fs, const RootMarker& marker);
 
+// The ids of all markers in the root.
+absl::StatusOr<std::set<std::string>> ListRootMarkerIds(FileSystem& fs, const std::string& root);
+
 // Durable on return. Then removes the older markers of its id. Never creates a local root, and
 // leaves a later generation than the first only where the one before it is.
 absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker);
@@ -32,5 +36,8 @@ absl::Status WriteRootMarker(FileSystem& fs, const RootMarker& marker);
 // kStorageUnreadable with errno ENOMEDIUM. `finding` completes "the warehouse root ROOT ...".
 absl::Status UnrecognizedRoot(const std::string& root, std::string_view finding);
 bool IsUnrecognizedRoot(const absl::Status& status);
+// The same kind of error for an empty store in another store's warehouse.
+absl::Status ForeignRoot(const std::string& root);
+bool IsForeignRoot(const absl::Status& status);
 
 }  // namespace skep::fs

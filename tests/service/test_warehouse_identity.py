@@ -210,6 +210,7 @@ class IdentityTest(MonitorTest):
         command[2], command[4] = endpoint, self.home / "other/skep.db"
         with Skepd(command, self.home / "other/log") as other:
             other.await_ready(lambda: self.try_ctl("status", "--endpoint", endpoint).returncode == 0)
+            self.ctl("accept-warehouse", self.root, "--endpoint", endpoint, "--yes")
             self.ctl("sql", "--endpoint", endpoint, "CREATE TABLE theirs (k int); INSERT INTO theirs VALUES (1)")
             self.sql("INSERT INTO a VALUES (1)")
             self.restart()
