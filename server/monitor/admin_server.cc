@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/monitor/blocking_read.h"
+#include "server/duties/blocking_call.h"
 #include "server/monitor/metrics.h"
 #include "server/monitor/status_page.h"
 #include "storage/base/status_macros.h"
@@ -55,14 +55,14 @@ absl::StatusOr<Overview> AdminServer::TakeOverview() {
         std::ssize(state.TablesOutside(overview.daemon.warehouse_roots));
     return overview;
   };
-  SKEP_ASSIGN_OR_RETURN(Overview overview, BlockingRead(port_, read));
+  SKEP_ASSIGN_OR_RETURN(Overview overview, duties::BlockingRead(port_, read));
   overview.partitions = census_.Leaders();
   return overview;
 }
 
 absl::Status AdminServer::CheckHealth(bool ready) {
   const auto read = [facts = options_.facts](const state::State&, state::Now) { return facts(); };
-  SKEP_ASSIGN_OR_RETURN(const DaemonFacts facts, BlockingRead(port_, read));
+  SKEP_ASSIGN_OR_RETURN(const DaemonFacts facts, duties::BlockingRead(port_, read));
   if (ready && facts.draining) return absl::UnavailableError("shutting down");
   if (ready && facts.store_full)
     return absl::UnavailableError("disk full: rejecting new transactions");

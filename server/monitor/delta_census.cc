@@ -3,16 +3,17 @@
 #include <algorithm>
 #include <optional>
 
-#include "server/monitor/blocking_read.h"
+#include "server/duties/blocking_call.h"
 #include "storage/acid/names.h"
 
 namespace skep::monitor {
 
 void DeltaCensus::Pass() {
   ++pass_;
-  const auto changes = BlockingRead(port_, [since = seen_](const state::State& state, auto now) {
-    return std::pair(state.ChangedSince(since), state.Summary(now).seq);
-  });
+  const auto changes =
+      duties::BlockingRead(port_, [since = seen_](const state::State& state, auto now) {
+        return std::pair(state.ChangedSince(since), state.Summary(now).seq);
+      });
   if (!changes.ok()) return;
   for (const auto& [table, partition] : changes->first) {
     if (!Count({table, partition})) return;
@@ -35,7 +36,7 @@ void DeltaCensus::Pass() {
 
 bool DeltaCensus::Count(const Key& key) {
   if (cancelled_) return false;
-  const auto table = BlockingRead(
+  const auto table = duties::BlockingRead(
       port_, [id = key.first](const state::State& state, state::Now) -> std::optional<TableRow> {
         absl::StatusOr<state::TableView> view = state.View(id);
         if (!view.ok()) return std::nullopt;

@@ -17,11 +17,11 @@
 #include "storage/fs/location.h"
 #include "storage/fs/move_markers.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_walk.h"
 
 #include "proto/skep/v1/table_service.pb.h"
-#include "storage/model/hive/storage_properties.h"
-#include "storage/table/inspect/unread_files.h"
 
 namespace skep::rpc {
 namespace {
@@ -159,7 +159,8 @@ void MakeDirectory(const Creation& change) {
     // It could not read a transactional table's files, and its drop would remove them.
     const bool would_own_files = !change->default_location.empty() && change->command.external &&
                                  IsTrue(change->command.properties, kPurgeProperty);
-    if (!change->made_directory && (fs::IsCopyOfMove(fs, location) || (would_own_files && HasBaseOrDelta(fs, location)))) {
+    if (!change->made_directory &&
+        (fs::IsCopyOfMove(fs, location) || (would_own_files && HasBaseOrDelta(fs, location)))) {
       if (!change->default_location.empty() && change->command.write_id.is_none()) {
         change->occupied.insert(location);
         return ReserveForCreation(change);

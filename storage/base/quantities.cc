@@ -3,6 +3,8 @@
 #include <array>
 #include <limits>
 
+#include <fmt/format.h>
+
 #include "storage/base/text.h"
 
 namespace skep {
@@ -57,5 +59,32 @@ std::string FormatDuration(std::chrono::milliseconds duration) {
 std::optional<int64_t> ParseSize(std::string_view text) { return ParseQuantity(text, kSizes); }
 
 std::string FormatSize(int64_t bytes) { return FormatQuantity(bytes, kSizes); }
+
+std::string FormatSpan(std::chrono::milliseconds span) {
+  using std::chrono::hours, std::chrono::milliseconds, std::chrono::minutes, std::chrono::seconds;
+  if (span.count() < 0) return "-" + FormatSpan(-span);
+  if (span < seconds(1)) return fmt::format("{}ms", span.count());
+  if (span < seconds(10) && span % seconds(1) >= milliseconds(100)) {
+    return fmt::format("{}.{}s", span / seconds(1), span % seconds(1) / milliseconds(100));
+  }
+  if (span < minutes(1)) return fmt::format("{}s", span / seconds(1));
+  if (span < hours(1))
+    return fmt::format("{}m{:02}s", span / minutes(1), span % minutes(1) / seconds(1));
+  if (span < hours(48))
+    return fmt::format("{}h{:02}m", span / hours(1), span % hours(1) / minutes(1));
+  return fmt::format("{}d{:02}h", span / hours(24), span % hours(24) / hours(1));
+}
+
+std::string FormatBytes(int64_t bytes) {
+  static constexpr std::array kUnits = {"KB", "MB", "GB", "TB", "PB", "EB"};
+  if (bytes > -1000 && bytes < 1000) return fmt::format("{} B", bytes);
+  double value = static_cast<double>(bytes) / 1000;
+  size_t unit = 0;
+  while ((value >= 999.95 || value <= -999.95) && unit + 1 < kUnits.size()) {
+    value /= 1000;
+    ++unit;
+  }
+  return fmt::format("{:.1f} {}", value, kUnits[unit]);
+}
 
 }  // namespace skep

@@ -56,32 +56,6 @@ std::string FormatDue(Timestamp time, Timestamp now) {
   return time - now < seconds(1) ? "now" : "in " + FormatSpan(time - now);
 }
 
-std::string FormatSpan(milliseconds span) {
-  if (span.count() < 0) return "-" + FormatSpan(-span);
-  if (span < seconds(1)) return fmt::format("{}ms", span.count());
-  if (span < seconds(10) && span % seconds(1) >= milliseconds(100)) {
-    return fmt::format("{}.{}s", span / seconds(1), span % seconds(1) / milliseconds(100));
-  }
-  if (span < minutes(1)) return fmt::format("{}s", span / seconds(1));
-  if (span < hours(1))
-    return fmt::format("{}m{:02}s", span / minutes(1), span % minutes(1) / seconds(1));
-  if (span < hours(48))
-    return fmt::format("{}h{:02}m", span / hours(1), span % hours(1) / minutes(1));
-  return fmt::format("{}d{:02}h", span / hours(24), span % hours(24) / hours(1));
-}
-
-std::string FormatBytes(int64_t bytes) {
-  static constexpr std::array kUnits = {"KB", "MB", "GB", "TB", "PB", "EB"};
-  if (bytes > -1000 && bytes < 1000) return fmt::format("{} B", bytes);
-  double value = static_cast<double>(bytes) / 1000;
-  size_t unit = 0;
-  while ((value >= 999.95 || value <= -999.95) && unit + 1 < kUnits.size()) {
-    value /= 1000;
-    ++unit;
-  }
-  return fmt::format("{:.1f} {}", value, kUnits[unit]);
-}
-
 std::optional<milliseconds> ParseSpan(std::string_view text) {
   if (std::optional<int64_t> plain = ParseInt64(text)) {
     if (*plain < 0 || *plain > 1'000'000'000) return std::nullopt;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "storage/base/clock.h"
+#include "storage/base/quantities.h"
 
 namespace skep::cli {
 
@@ -20,10 +21,6 @@ std::string FormatTime(Timestamp time, Zone zone);
 std::string FormatAge(Timestamp time, Timestamp now);
 // "in 29s", "in 5m00s"; "now" for less than a second and for the past.
 std::string FormatDue(Timestamp time, Timestamp now);
-// "250ms", "1.5s", "3m12s", "5h03m", "3d04h".
-std::string FormatSpan(std::chrono::milliseconds span);
-// "1.5 KB" (thousands; whole bytes below 1 000).
-std::string FormatBytes(int64_t bytes);
 
 // "90s", "15m", "2h", "3d", "500ms", several joined ("1h30m"). A number alone is seconds.
 std::optional<std::chrono::milliseconds> ParseSpan(std::string_view text);
