@@ -67,6 +67,9 @@ absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options);
 absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options);
 absl::StatusOr<int> RunCommand(Run& run, const TrashList& options);
 absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options);
+absl::StatusOr<int> RunCommand(Run& run, const TrashEmpty& options);
+absl::StatusOr<int> RunCommand(Run& run, const TrashLimit& options);
+absl::StatusOr<int> RunCommand(Run& run, const ShowSizes& options);
 absl::StatusOr<int> RunCommand(Run& run, const IcebergSync& options);
 
 }  // namespace skep::cli

@@ -153,6 +153,15 @@ struct TrashRestore {
   std::string batch;
   std::string to;  // empty: where it was
 };
+struct TrashEmpty {
+  std::string scope;  // DB or DB.TABLE; empty: all
+};
+struct TrashLimit {
+  std::string size;  // or "none"
+};
+struct ShowSizes {
+  std::string scope;
+};
 struct CreateTable {
   std::string table;
   std::string columns;
@@ -407,6 +416,9 @@ using Command = std::variant<Status,
                              CancelCompactions,
                              TrashList,
                              TrashRestore,
+                             TrashEmpty,
+                             TrashLimit,
+                             ShowSizes,
                              IcebergSync>;
 
 struct Invocation {

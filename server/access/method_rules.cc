@@ -47,6 +47,8 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.AdminService/AcceptWarehouse", Audited(kOperator)},
       {"/skep.v1.AdminService/PlanMove", {kOperator}},
       {"/skep.v1.AdminService/MoveTable", Audited(kOperator)},
+      {"/skep.v1.AdminService/GetSizes", {kReader}},
+      {"/skep.v1.AdminService/TrimTrash", Audited(kOperator)},
       {"/skep.v1.CompactionService/EnqueueCompaction", Audited(kWriter)},
       {"/skep.v1.CompactionService/GetCompaction", {kReader}},
       {"/skep.v1.CompactionService/ListCompactions", {kReader}},

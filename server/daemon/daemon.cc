@@ -69,6 +69,10 @@ loop::LoopServer::Options LoopOptions(const Settings& settings) {
   return options;
 }
 
+std::chrono::milliseconds SweepInterval(const Settings& settings) {
+  return std::min<std::chrono::milliseconds>(settings.cleaner.interval, std::chrono::seconds(5));
+}
+
 absl::Duration Until(std::chrono::system_clock::time_point deadline) {
   return absl::FromChrono(deadline - std::chrono::system_clock::now());
 }
@@ -111,6 +115,7 @@ Daemon::StartResult Daemon::Start() {
     if (result.code != kExitOk) return result;
   }
   StartDuties();
+  trash_->Start();
   if (term_ != nullptr) KeepPublishingSuspendedTables(ExecutorFor("failover"));
   server_->port().Post([this] { health_->SetServing(true); });
   notifier_.Ready("serving on " + JoinText(server_->endpoints(), ", "));
@@ -220,6 +225,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
       *pool_,
       clock_,
       fs_);
+  const duties::TrashKeeper::Options trash{
+      SweepInterval(settings_), settings_.warehouse.roots, !settings_.monitor.listen.empty()};
+  trash_ =
+      std::make_unique<duties::TrashKeeper>(trash, *port_, ExecutorFor("cleaner"), clock_, fs_);
   restore_report_ = backend_.UnreviewedRestore();
   DescribeSettings()();
   const auto hand_over = [this](const std::string& successor) {
@@ -233,6 +242,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
       std::bind_front(&access::Guard::ReachOf, guard_.get(), settings_.warehouse.roots);
   dependencies_->archive = store_.get();
   dependencies_->roots = &roots_;
+  dependencies_->trash = trash_.get();
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -377,8 +387,7 @@ void Daemon::StartDuties() {
   options.cleaner->max_retry = 16 * settings_.cleaner.retry_base;
   options.cleaner->use_trash = settings_.cleaner.trash_retention.count() > 0;
   if (!settings_.cleaner.enabled || !restore_report_.empty()) options.cleaner.reset();
-  options.sweeper = {.interval = std::min<std::chrono::milliseconds>(settings_.cleaner.interval,
-                                                                     std::chrono::seconds(5)),
+  options.sweeper = {.interval = SweepInterval(settings_),
                      .clean = options.cleaner.has_value(),
                      .trash_retention = settings_.cleaner.trash_retention,
                      .aborted_retention = settings_.cleaner.aborted_retention};
@@ -413,6 +422,7 @@ std::function<void()> Daemon::DescribeSettings() {
   }
   const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
   desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
+  trash_->AllowDeletion(cleaner);
   store_->Configure(BackupDirectoryOf(settings_), settings_.backup.keep);
   return [this, settings = settings_, report, cleaner] {
     facts_.initiator = settings.initiator.enabled && report.empty();
@@ -469,6 +479,7 @@ void Daemon::StopDuties(std::chrono::system_clock::time_point deadline) {
 void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   if (!serving_ || stopped_) return;
   stopped_ = true;
+  trash_->Cancel();
   const MonoTime begin = clock_.MonoNow();
   // Clients wait for a successor from the drain on, so they need not wait for these too.
   if (term_ != nullptr) StopDuties(deadline);

@@ -25,6 +25,7 @@
 #include "server/duties/checks/table_checker.h"
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
+#include "server/duties/trash/trash_keeper.h"
 #include "server/duties/warehouse_roots.h"
 #include "server/loop/loop_server.h"
 #include "server/monitor/admin_server.h"
@@ -134,8 +135,9 @@ class Daemon {
   fs::FileSystem& unchecked_fs_;
   SystemRandom random_;
   duties::WarehouseRoots roots_{settings_.warehouse.roots, unchecked_fs_, random_};
-  fs::CheckedFileSystem fs_{unchecked_fs_,
-                            std::bind_front(&duties::WarehouseRoots::Check, &roots_)};
+  fs::CheckedFileSystem checked_fs_{unchecked_fs_,
+                                    std::bind_front(&duties::WarehouseRoots::Check, &roots_)};
+  duties::TrashIndex fs_{checked_fs_};
   Notifier notifier_;
   rpc::ServerFacts facts_;
   monitor::Activity activity_;             // used on the loop's thread
@@ -153,6 +155,7 @@ class Daemon {
   std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
+  std::unique_ptr<duties::TrashKeeper> trash_;
   std::unique_ptr<rpc::Dependencies> dependencies_;
   std::unique_ptr<rpc::HealthService> health_;
   std::unique_ptr<rpc::ReflectionService> reflection_;

@@ -200,6 +200,7 @@ absl::StatusOr<bool> Purger::ExpireInside(const state::TrashPlace& place) {
                          : "it is outside warehouse.roots");
     return false;
   }
+  if (place.is_restorable) return true;
   // Later batches are those of whoever has the directory now.
   const auto may_go = [&](const compact::TrashBatch& batch) {
     return batch.time > place.kept_until && batch.time <= place.left_at;
@@ -371,7 +372,9 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
     const std::string dir = target.trash_path.empty()
                                 ? PartitionDirectory(target.location, target.partition)
                                 : target.trash_path;
-    Attempts& attempts = attempts_.try_emplace(dir, Attempts{began, began}).first->second;
+    // A table that could not move to the trash of a full disk may still be deleted.
+    const AttemptKey key{dir, target.trashed.has_value() && !target.undrop};
+    Attempts& attempts = attempts_.try_emplace(key, Attempts{began, began}).first->second;
     if (began < attempts.next) continue;
     attempts.next = began + std::min(began - attempts.first, kLongestPause);
     const absl::StatusOr<Outcome> outcome = Handle(target);
@@ -379,7 +382,7 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
       Log(LogLevel::kWarn, "purge.failed", {{"path", dir}, {"error", MessageOf(outcome.status())}});
     } else if (outcome->kind != PurgeOutcome::kWaiting) {
       outcomes.emplace_back(target, *outcome);
-      if (outcome->kind != PurgeOutcome::kNeedsCleaning) attempts_.erase(dir);
+      if (outcome->kind != PurgeOutcome::kNeedsCleaning) attempts_.erase(key);
     }
   }
   AskStatus(

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/duties/duty.h"
@@ -41,6 +42,8 @@ class Purger final : public Duty {
     MonoTime next;
   };
 
+  using AttemptKey = std::pair<std::string, bool>;  // a directory, and whether it goes to the trash
+
   struct Work {
     std::vector<state::PurgeTarget> targets;
     state::WorkStamp start;
@@ -69,7 +72,7 @@ class Purger final : public Duty {
                                     Timestamp kept_until);
 
   const Options options_;
-  std::map<std::string, Attempts> attempts_;  // by directory
+  std::map<AttemptKey, Attempts> attempts_;
   MonoTime next_expiry_{};
   std::optional<state::WorkStamp> start_;  // as of the first pass
   // Of the tables of this pass whose directories another table may have had.

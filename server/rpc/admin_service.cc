@@ -14,6 +14,7 @@
 #include "server/rpc/methods/failover_methods.h"
 #include "server/rpc/methods/move_methods.h"
 #include "server/rpc/methods/root_methods.h"
+#include "server/rpc/methods/space_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
@@ -284,6 +285,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
   AddFailoverMethods(d, service);
   AddRootMethods(d, service);
   AddMoveMethods(d, service);
+  AddSpaceMethods(d, service);
   return service;
 }
 

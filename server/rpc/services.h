@@ -16,6 +16,7 @@
 #include "storage/meta/store_backend.h"
 
 namespace skep::duties {
+class TrashKeeper;
 class WarehouseRoots;
 }
 
@@ -52,6 +53,7 @@ struct Dependencies {
   duties::WarehouseRoots* roots = nullptr;  // without them, any storage is taken for a root
   loop::ReachOf reach_of = [](const loop::Peer&, const state::State&) { return loop::Reach(); };
   meta::ArchivingStore* archive = nullptr;  // without one there are no backups
+  duties::TrashKeeper* trash = nullptr;
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

@@ -16,6 +16,7 @@
 #include "server/state/delegation_tokens.h"
 #include "server/state/events.h"
 #include "server/state/history/history_commands.h"
+#include "server/state/history/space_commands.h"
 #include "server/state/notifications/notification_log.h"
 #include "server/state/replicas/replica_change.h"
 #include "storage/model/stored_state.h"
@@ -359,6 +360,17 @@ class State {
                               const std::set<Timestamp>& batches,
                               Now now,
                               Unit& unit);
+
+  // -- space (space_commands.cc)
+  std::optional<StoredTable> FindStoredTable(TableId id) const;
+  std::vector<StoredTable> StoredTables() const;
+  // The readable versions of a live table that had been replaced at `time`.
+  VersionRange VersionsEndedBy(TableId table, Timestamp time, Now now) const;
+  // Gives up those versions, or a dropped table. Returns false, and does nothing, if it has moved
+  // or has an obstacle by now.
+  bool GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now now, Unit& unit);
+  std::optional<int64_t> TrashLimit() const;
+  void SetTrashLimit(std::optional<int64_t> bytes, Unit& unit);
 
   // -- where else a table's rows may be (row_places.cc)
   // Looks at every table.

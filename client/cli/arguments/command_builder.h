@@ -48,7 +48,7 @@ void DefineWrites(CLI::App& app, const Choose& choose);
 void DefineCatalog(CLI::App& app, const Choose& choose);
 
 // `explain transaction`, `describe`, `doctor`, `backup`, `token`, `convert-config`, `completion`
-// and `man`. `explain` must be defined.
+// and `man`. `explain`, `show` and `trash` must be defined.
 void DefineOperations(CLI::App& app, const Choose& choose);
 
 }  // namespace skep::cli

@@ -529,7 +529,7 @@ void DefineLocal(CLI::App& app, const Choose& choose) {
 constexpr char kTrashTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
 
 void DefineTrash(CLI::App& app, const Choose& choose) {
-  CLI::App& trash = *app.add_subcommand("trash", "Lists and restores what the cleaner removed.");
+  CLI::App& trash = *app.add_subcommand("trash", "Manages what the cleaner removed.");
   trash.require_subcommand(1);
   Add<TrashList>(
       trash,

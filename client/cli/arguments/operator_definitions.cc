@@ -46,6 +46,34 @@ void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
       "a present or former warehouse root");
 }
 
+void DefineSpaceCommands(CLI::App& app, const Choose& choose) {
+  const auto add_scope = [](CLI::App& command, auto& draft) {
+    command.add_option(
+        "scope", draft.options.scope, "DB or DB.TABLE; default: the whole warehouse");
+  };
+  Add<ShowSizes>(*app.get_subcommand("show"),
+                 choose,
+                 "sizes",
+                 "Lists the space that transactional tables and their trash take.\n\nExample:\n  "
+                 "skepctl show sizes sales\n",
+                 add_scope);
+  Add<TrashEmpty>(*app.get_subcommand("trash"),
+                  choose,
+                  "empty",
+                  "Deletes the trash now, after saying which versions and dropped tables go with "
+                  "it.\n\nExample:\n  skepctl trash empty sales.orders --dry-run\n",
+                  add_scope);
+  Add<TrashLimit>(
+      *app.get_subcommand("trash"),
+      choose,
+      "limit",
+      "Has the server delete the oldest trash whenever all of it exceeds a size.\n\nExample:\n  "
+      "skepctl trash limit 200GiB\n",
+      [](CLI::App& command, auto& draft) {
+        command.add_option("size", draft.options.size, "such as 200GiB, or none")->required();
+      });
+}
+
 void DefineReplicaCommands(CLI::App& app, const Choose& choose) {
   Add<Replicate>(
       app,
@@ -141,6 +169,7 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
                    ->required();
              });
   DefineWarehouseCommands(app, choose);
+  DefineSpaceCommands(app, choose);
   DefineReplicaCommands(app, choose);
   Add<Backup>(app,
               choose,

@@ -1,5 +1,6 @@
 #include "storage/compact/trash/trash.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -9,13 +10,13 @@
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/table.h"
 #include "storage/table/partition_walk.h"
-#include "storage/table/record/manifest.h"
 
 namespace skep::cli {
 namespace {
@@ -65,14 +66,19 @@ absl::StatusOr<std::vector<FoundBatch>> FindBatches(fs::FileSystem& fs, const st
 }
 
 absl::Status Measure(fs::FileSystem& fs, FoundBatch& found) {
-  const std::string path = found.batch.PathIn(found.dir);
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(path));
-  for (const fs::DirEntry& entry : entries) {
-    found.contents.push_back(Printable(entry.name));
-    SKEP_ASSIGN_OR_RETURN(const auto files, table::ListInputFiles(fs, path, {entry.name}));
-    for (const auto& [file, size] : files) found.bytes += size;
-  }
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(found.batch.PathIn(found.dir)));
+  for (const fs::DirEntry& entry : entries) found.contents.push_back(Printable(entry.name));
+  SKEP_ASSIGN_OR_RETURN(found.bytes, compact::MeasureBatch(fs, found.dir, found.batch));
   return absl::OkStatus();
+}
+
+// As the directory of a database or a warehouse does.
+bool MayHoldTables(fs::FileSystem& fs, const std::string& dir) {
+  return std::ranges::any_of(
+      fs.List(dir).value_or(std::vector<fs::DirEntry>()), [](const fs::DirEntry& entry) {
+        return entry.kind == fs::EntryKind::kDirectory && !acid::IsHiddenName(entry.name) &&
+               !acid::IsAcidDirName(entry.name) && !table::IsPartitionEntry(entry);
+      });
 }
 
 Json BatchJson(const FoundBatch& found) {
@@ -152,8 +158,11 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashList& options) {
     if (std::ssize(batches) == run.global().limit) break;
   }
   const auto make = [&](const TimeCells& times) { return MakeTrashListing(listed, times); };
-  SKEP_RETURN_IF_ERROR(
-      PrintList(run, {{"batches", batches}}, {"batches", make, nullptr, "the trash is empty"}));
+  const bool has_tables = MayHoldTables(run.io().fs, dir);
+  const char* const nothing =
+      has_tables ? "this directory's own trash is empty" : "the trash is empty";
+  SKEP_RETURN_IF_ERROR(PrintList(run, {{"batches", batches}}, {"batches", make, nullptr, nothing}));
+  if (has_tables) run.Say("note: each table below has its own trash; see `skepctl show sizes`");
   for (const FoundBatch& one : listed) {
     if (!one.why_incomplete.empty())
       run.Say("note: " + one.batch.Name() + " is incomplete: " + one.why_incomplete);

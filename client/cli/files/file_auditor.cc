@@ -1,7 +1,5 @@
 #include "client/cli/files/file_auditor.h"
 
-#include <chrono>
-
 #include "client/cli/arguments/resource.h"
 #include "client/session/definitions.h"
 #include "storage/base/status_macros.h"
@@ -9,11 +7,6 @@
 #include "storage/model/replica_source.h"
 
 namespace skep::cli {
-
-FileAuditor::FileAuditor(Run& run)
-    : invocation_{run.global(), {}, run.words()}, run_(run.io(), invocation_) {
-  invocation_.global.timeout = run.global().timeout.value_or(std::chrono::minutes(30));
-}
 
 absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(
     const TableName& table,
@@ -26,7 +19,7 @@ absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(
   }
   *request.mutable_table() = ProtoName(table);
   request.set_partition(partition);
-  absl::StatusOr<v1::CheckFilesResponse> reply = run_.Call(request);
+  absl::StatusOr<v1::CheckFilesResponse> reply = run_->Call(request);
   if (absl::IsUnimplemented(reply.status())) return v1::CheckFilesResponse();
   return reply;
 }
@@ -36,7 +29,7 @@ absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Accept(const TableName& tabl
   v1::AcceptFilesRequest request;
   *request.mutable_table() = ProtoName(table);
   request.set_partition(partition);
-  SKEP_ASSIGN_OR_RETURN(const auto reply, run_.Call(request));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run_->Call(request));
   v1::CheckFilesResponse accepted;
   *accepted.mutable_problems() = reply.problems();
   accepted.set_problem_count(reply.problem_count());
@@ -44,7 +37,7 @@ absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Accept(const TableName& tabl
 }
 
 absl::StatusOr<std::string> FileAuditor::AdviseOnReplicas(const TableName& table) {
-  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run_.session());
+  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run_->session());
   SKEP_ASSIGN_OR_RETURN(const auto endpoints,
                         client::GetAttachedValues(*session, table, kReplicaAttachment));
   if (endpoints.empty()) return "";

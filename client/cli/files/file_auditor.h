@@ -5,15 +5,14 @@
 
 #include <absl/status/statusor.h>
 
-#include "client/cli/context.h"
+#include "client/cli/patient_run.h"
 
 namespace skep::cli {
 
-// Has the server compare table directories with their recorded files. It looks at every file, so
-// these calls get a connection with a longer deadline. `run` must outlive the auditor.
+// Has the server compare table directories with their recorded files. `run` must outlive it.
 class FileAuditor {
  public:
-  explicit FileAuditor(Run& run);
+  explicit FileAuditor(Run& run) : run_(run) {}
 
   // The reply is empty if the server is too old to keep a record. An empty partition stands for
   // all. The server reads `suspects`, which are relative to the table, whole.
@@ -28,8 +27,7 @@ class FileAuditor {
   absl::StatusOr<std::string> AdviseOnReplicas(const TableName& table);
 
  private:
-  Invocation invocation_;
-  Run run_;
+  PatientRun run_;
 };
 
 }  // namespace skep::cli

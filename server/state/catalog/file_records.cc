@@ -54,6 +54,11 @@ std::map<std::string, FileRecord> FileRecords::AllOf(const TableRow& table) cons
   return records;
 }
 
+FileTotals FileRecords::TotalsOf(TableId table) const {
+  const auto known = tables_.find(table);
+  return known == tables_.end() ? FileTotals() : known->second.totals;
+}
+
 const RecordedFile* FileRecords::Find(const FileRow& key) const {
   const RecordedFiles& files = FilesOf(key.table, key.partition);
   const auto file = files.find(key.path);
@@ -99,20 +104,27 @@ void FileRecords::Put(TableId table,
                       const FileChecksums& checksums,
                       Timestamp written_at) {
   if (files.empty()) return;
-  RecordedFiles& known = tables_[table].files[partition];
+  Table& own = tables_[table];
+  RecordedFiles& known = own.files[partition];
   for (const auto& [path, size] : files) {
     RecordedFile file{.size = size};
     const std::optional<uint32_t> checksum = FindChecksum(checksums, path);
     if (checksum) file = {size, *checksum, written_at};
     if (size > 0 && path.ends_with('/')) file.output_seq = unit.seq();
+    const size_t before = known.size();
     RecordedFile& entry = known.try_emplace(known.end(), path, file)->second;
+    if (known.size() == before) own.totals.Add(path, entry.size, -1);
+    own.totals.Add(path, size);
     if (checksum || entry.size != size) entry = file;
     unit.Add(skep::Put<FileRow>{{table, partition, path, entry}});
   }
 }
 
 void FileRecords::Put(const FileRow& row, Unit& unit) {
-  tables_[row.table].files[row.partition][row.path] = row.file;
+  Table& own = tables_[row.table];
+  if (const RecordedFile* const old = Find(row)) own.totals.Add(row.path, old->size, -1);
+  own.totals.Add(row.path, row.file.size);
+  own.files[row.partition][row.path] = row.file;
   unit.Add(skep::Put<FileRow>{row});
 }
 
@@ -122,7 +134,9 @@ void FileRecords::Erase(TableId table,
                         Unit& unit) {
   auto& partitions = tables_[table].files;
   const auto files = partitions.find(partition);
-  if (files == partitions.end() || files->second.erase(path) == 0) return;
+  if (files == partitions.end() || !files->second.contains(path)) return;
+  tables_[table].totals.Add(path, files->second.at(path).size, -1);
+  files->second.erase(path);
   unit.Add(EraseFile{table, partition, path});
   if (files->second.empty()) partitions.erase(files);
 }
@@ -130,7 +144,10 @@ void FileRecords::Erase(TableId table,
 void FileRecords::ErasePartition(TableId table, const std::string& partition, Unit& unit) {
   Table& known = tables_[table];
   if (const auto files = known.files.extract(partition)) {
-    for (const auto& [path, file] : files.mapped()) unit.Add(EraseFile{table, partition, path});
+    for (const auto& [path, file] : files.mapped()) {
+      known.totals.Add(path, file.size, -1);
+      unit.Add(EraseFile{table, partition, path});
+    }
   }
   if (known.unrecorded.erase(partition) > 0) unit.Add(EraseUnrecorded{table, partition});
   if (known.added) known.added->erase(partition);
@@ -177,7 +194,9 @@ void FileRecords::FinishRecording(TableId table, const std::set<std::string>& un
 void FileRecords::Load(const StoredState& stored) {
   for (const auto& [key, file] : stored.files) {
     const auto& [table, partition, path] = key;
-    RecordedFiles& files = tables_[table].files[partition];
+    Table& own = tables_[table];
+    own.totals.Add(path, file.size);
+    RecordedFiles& files = own.files[partition];
     files.emplace_hint(files.end(), path, file);
   }
   for (const auto& [key, row] : stored.unrecorded) {

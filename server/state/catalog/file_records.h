@@ -22,6 +22,7 @@ class FileRecords {
   std::map<std::string, FileRecord> AllOf(const TableRow& table) const;
 
   const RecordedFiles& FilesOf(TableId table, const std::string& partition) const;
+  FileTotals TotalsOf(TableId table) const;
   const RecordedFile* Find(const FileRow& key) const;
   // The path of a file that is marked as damaged, or null.
   const std::string* FindDamaged(TableId table, const std::string& partition) const;
@@ -59,6 +60,7 @@ class FileRecords {
   using Ranges = std::map<std::string, UnrecordedRow>;  // by partition
   struct Table {
     std::map<std::string, RecordedFiles> files;  // by partition
+    FileTotals totals;
     Ranges unrecorded;
     std::optional<Ranges> added;  // since BeginRecording; not stored
   };

@@ -48,6 +48,7 @@ struct TrashPlace {
   Timestamp left_at{};     // unless kBeside
   CommitSeq seq = {};      // that noted it; none for the location of a table that still exists
   Timestamp kept_until{};  // release 0.3.0 made the batches up to then, and would have kept them
+  bool is_restorable = false;  // UNDROP can bring the table back, with its history
 };
 
 struct UndropProgress {

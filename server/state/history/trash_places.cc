@@ -91,17 +91,20 @@ std::vector<TrashPlace> State::TrashPlaces() const {
     if (OwnsFiles(table)) places.push_back({.directory = table.location});
   }
   const CommitSeq oldest = s.live.OldestOr(s.published);
-  std::set<std::string_view> restorable;  // UNDROP brings these back with their history
+  std::set<std::string_view> restorable;
   for (const auto& [id, row] : s.registry.trashed()) restorable.insert(row.trash_path);
   std::erase_if(places, [&](const TrashPlace& place) {
     if (!s.CheckRootOf(place.directory).ok()) return true;
     // A table that has been registered there has its own rules for the trash.
     return place.kind != TrashPlace::Kind::kBeside &&
-           (place.seq > oldest || restorable.contains(place.directory) ||
+           (place.seq > oldest ||
             !s.registry.CheckLocation({}, place.directory, /*external=*/true).ok());
   });
   const Timestamp upgraded = s.UpgradeTime().value_or(Timestamp());
-  for (TrashPlace& place : places) place.kept_until = upgraded;
+  for (TrashPlace& place : places) {
+    place.kept_until = upgraded;
+    place.is_restorable = restorable.contains(place.directory);
+  }
   return places;
 }
 

@@ -376,6 +376,31 @@ absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std:
   return Transformed(all, &MarkedBatch::batch);
 }
 
+absl::StatusOr<int64_t> MeasureBatch(fs::FileSystem& fs,
+                                     const std::string& dir,
+                                     const TrashBatch& batch) {
+  const auto resolve = [&](const std::string& path) {
+    return fs::IsUri(path) ? path : fs.Canonical(path);
+  };
+  std::vector<std::string> pending(1);
+  SKEP_ASSIGN_OR_RETURN(pending[0], resolve(batch.PathIn(dir)));
+  int64_t bytes = 0;
+  while (!pending.empty()) {
+    const std::string parent = std::move(pending.back());
+    pending.pop_back();
+    SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(parent));
+    for (const fs::DirEntry& entry : entries) {
+      const std::string path = fs::JoinPath(parent, entry.name);
+      if (entry.kind == fs::EntryKind::kDirectory && resolve(path).value_or("") == path)
+        pending.push_back(path);
+      if (entry.kind != fs::EntryKind::kFile || acid::IsHiddenName(entry.name)) continue;
+      SKEP_ASSIGN_OR_RETURN(const fs::FileInfo file, fs.Stat(path));
+      bytes += file.size;
+    }
+  }
+  return bytes;
+}
+
 absl::StatusOr<std::string> WhyIncomplete(fs::FileSystem& fs,
                                           const std::string& dir,
                                           const TrashBatch& batch) {

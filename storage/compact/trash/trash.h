@@ -73,6 +73,11 @@ absl::Status RestoreTrashedTable(fs::FileSystem& fs,
 // Oldest first. Anything in the trash that is not named like a batch is ignored.
 absl::StatusOr<std::vector<TrashBatch>> ListTrash(fs::FileSystem& fs, const std::string& dir);
 
+// The size of the files in a batch, without hidden markers. Follows no link to a directory.
+absl::StatusOr<int64_t> MeasureBatch(fs::FileSystem& fs,
+                                     const std::string& dir,
+                                     const TrashBatch& batch);
+
 // Why the batch must not be taken for whole, with the way out. Empty if it is whole.
 absl::StatusOr<std::string> WhyIncomplete(fs::FileSystem& fs,
                                           const std::string& dir,

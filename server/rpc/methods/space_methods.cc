@@ -1,0 +1,100 @@
+#include "server/rpc/methods/space_methods.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "server/duties/trash/trash_keeper.h"
+#include "server/rpc/unary.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
+#include "proto/skep/v1/admin_service.pb.h"
+
+namespace skep::rpc {
+namespace {
+
+using duties::TrashKeeper;
+
+absl::StatusOr<TableName> ReadSizeScope(const Dependencies& d, const v1::GetSizesRequest& scope) {
+  if (d.trash == nullptr) return MakeError(ErrorReason::kNotSupported, "this server has no trash");
+  if (!scope.table().empty()) return MakeTableName(scope.database(), scope.table());
+  return TableName{AsciiLower(scope.database()), ""};
+}
+
+template <class Response>
+Response ResponseWithUses(const TrashKeeper::Report& report) {
+  constexpr size_t kMostProblems = 20;
+  Response response;
+  for (const duties::SpaceUse& use : report.uses) {
+    v1::SpaceUse& out = *response.add_uses();
+    if (!use.owner.id.is_none()) wire::ToProto(use.owner.name, out.mutable_table());
+    out.set_directory(wire::WireText(use.owner.directory));
+    out.set_dropped(!use.owner.dropped_seq.is_none());
+    out.set_files(out.dropped() ? 0 : use.owner.recorded.files);
+    out.set_bytes(out.dropped() ? 0 : use.owner.recorded.bytes);
+    out.set_trash_bytes(use.TrashBytes());
+    out.set_cost(use.cost);
+    out.set_obstacle(wire::WireText(use.owner.obstacle));
+  }
+  std::stable_sort(response.mutable_uses()->pointer_begin(),
+                   response.mutable_uses()->pointer_end(),
+                   [](const v1::SpaceUse* a, const v1::SpaceUse* b) {
+                     return a->bytes() + a->trash_bytes() > b->bytes() + b->trash_bytes();
+                   });
+  std::set<std::string> problems;
+  for (const absl::Status& problem : report.problems) {
+    if (problems.size() < kMostProblems) problems.insert(wire::WireText(MessageOf(problem)));
+  }
+  response.mutable_problems()->Add(problems.begin(), problems.end());
+  return response;
+}
+
+absl::Status GetSizes(const Dependencies& d, const v1::GetSizesRequest& request, Context& context) {
+  SKEP_ASSIGN_OR_RETURN(const TableName scope, ReadSizeScope(d, request));
+  auto answer = context.DeferResult(d.port, [](const TrashKeeper::Report& report) {
+    auto response = ResponseWithUses<v1::GetSizesResponse>(report);
+    if (report.limit) response.set_trash_limit_bytes(*report.limit);
+    return response;
+  });
+  d.trash->executor().Post(
+      [&d, scope, answer = std::move(answer)]() mutable { answer(d.trash->Measure(scope)); });
+  return absl::OkStatus();
+}
+
+absl::Status TrimTrash(const Dependencies& d,
+                       const v1::TrimTrashRequest& request,
+                       Context& context) {
+  TrashKeeper::TrimRequest trim{.dry_run = request.validate_only()};
+  SKEP_ASSIGN_OR_RETURN(trim.scope, ReadSizeScope(d, request.scope()));
+  if (request.has_limit_bytes()) trim.limit = request.limit_bytes();
+  if (trim.limit && request.has_scope())
+    return wire::BadField("scope", "a limit is for the whole warehouse");
+  if (const v1::TrashMark& mark = request.until(); request.has_until())
+    trim.until = {wire::FromProto(mark.batch_time()), CommitSeq(mark.dropped_seq())};
+  auto answer = context.DeferResult(d.port, [](const TrashKeeper::Report& report) {
+    auto response = ResponseWithUses<v1::TrimTrashResponse>(report);
+    wire::ToProto(report.until.batch_time, response.mutable_until()->mutable_batch_time());
+    response.mutable_until()->set_dropped_seq(report.until.dropped_seq.value());
+    return response;
+  });
+  d.trash->executor().Post(
+      [&d, trim, answer = std::move(answer)]() mutable { answer(d.trash->Trim(trim)); });
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddSpaceMethods(const Dependencies& d, loop::Service& service) {
+  service.methods.push_back(MakeMethod<v1::GetSizesRequest, v1::GetSizesResponse>(
+      "/" + service.name + "/GetSizes", {}, [&d](const auto& request, Context& context, auto*) {
+        return GetSizes(d, request, context);
+      }));
+  service.methods.push_back(MakeMethod<v1::TrimTrashRequest, v1::TrimTrashResponse>(
+      "/" + service.name + "/TrimTrash", {}, [&d](const auto& request, Context& context, auto*) {
+        return TrimTrash(d, request, context);
+      }));
+}
+
+}  // namespace skep::rpc
