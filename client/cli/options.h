@@ -46,7 +46,9 @@ struct Backup {};
 struct HandOver {
   std::string successor;  // empty: the first standby
 };
-struct Doctor {};
+struct Doctor {
+  bool all = false;
+};
 struct AcceptFiles {
   std::string target;  // DB.TABLE[/PARTITION]
 };

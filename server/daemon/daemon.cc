@@ -243,6 +243,9 @@ ExitCode Daemon::Serve(absl::Status* status) {
   dependencies_->archive = store_.get();
   dependencies_->roots = &roots_;
   dependencies_->trash = trash_.get();
+  dependencies_->overview = [this](const state::State& state, state::Now now) {
+    return monitor::ReadOverview(state, now, MonitorFacts());
+  };
   std::vector<loop::Service> services = rpc::MakeServices(*dependencies_);
   queue_ = std::make_unique<duties::LocalQueue>(*port_);
   services.push_back(rpc::MakeWorkerService(*queue_, server_->port()));
@@ -302,29 +305,39 @@ void Daemon::WatchCertificate(const wire::TlsFiles& files, bool was_valid, Execu
                   [this, files, valid, &executor] { WatchCertificate(files, valid, executor); });
 }
 
+monitor::DaemonFacts Daemon::MonitorFacts() const {
+  loop::BatchCore& core = server_->core();
+  return {.version = facts_.version,
+          .start_time = facts_.start_time,
+          .archive = store_->status(),
+          .draining = facts_.draining,
+          .store_full = !core.HasRoom(),
+          .restore_report = facts_.restore_report,
+          .reload_failed = facts_.reload_failed,
+          .calls_in_flight = server_->in_flight(),
+          .write_batches = core.counts().units,
+          .failed_write_batches = core.counts().failed_units,
+          .activity = activity_,
+          .calls = call_meter_.counts(),
+          .certificate_expiry = facts_.certificate_expiry,
+          .failover = backend_.Failover(),
+          .warehouse_roots = facts_.warehouse_roots,
+          .roots = roots_.Statuses(),
+          .store_path = facts_.store_path,
+          .store_space = fs::SpaceAt(facts_.store_path),
+          .store_backlog = core.StoreLag().cause,
+          .cleaner = facts_.cleaner,
+          .workers = facts_.workers,
+          .scrub = scrub_progress_,
+          .max_replica_lag = max_replica_lag_};
+}
+
 ExitCode Daemon::StartMonitor(absl::Status* status) {
   const std::string& listen = settings_.monitor.listen;
   if (listen.empty()) return kExitOk;
-  const auto facts = [this] {
-    return monitor::DaemonFacts{.version = facts_.version,
-                                .start_time = facts_.start_time,
-                                .archive = store_->status(),
-                                .draining = facts_.draining,
-                                .store_full = !server_->core().HasRoom(),
-                                .restore_unreviewed = !facts_.restore_report.empty(),
-                                .reload_failed = facts_.reload_failed,
-                                .calls_in_flight = server_->in_flight(),
-                                .write_batches = server_->core().counts().units,
-                                .failed_write_batches = server_->core().counts().failed_units,
-                                .activity = activity_,
-                                .calls = call_meter_.counts(),
-                                .certificate_expiry = facts_.certificate_expiry,
-                                .failover = backend_.Failover(),
-                                .warehouse_roots = facts_.warehouse_roots,
-                                .recognized_roots = roots_.Recognized()};
-  };
-  monitor_ = std::make_unique<monitor::AdminServer>(
-      monitor::AdminServer::Options{settings_.monitor.interval, facts}, http_, *port_, fs_, clock_);
+  const monitor::AdminServer::Options options{
+      settings_.monitor.interval, [this] { return MonitorFacts(); }, *trash_};
+  monitor_ = std::make_unique<monitor::AdminServer>(options, http_, *port_, fs_, clock_);
   *status = http_.Start(listen);
   return status->ok() ? kExitOk : kExitUnavailable;
 }
@@ -391,8 +404,12 @@ void Daemon::StartDuties() {
                      .clean = options.cleaner.has_value(),
                      .trash_retention = settings_.cleaner.trash_retention,
                      .aborted_retention = settings_.cleaner.aborted_retention};
+  const auto note_scrub = [this](std::optional<duties::ScrubProgress> progress) {
+    server_->port().Post([this, progress] { scrub_progress_ = progress; });
+  };
+  note_scrub(std::nullopt);
   if (settings_.scrub.enabled && restore_report_.empty()) {
-    options.scrubber = {settings_.scrub.interval, settings_.scrub.rate};
+    options.scrubber = {settings_.scrub.interval, settings_.scrub.rate, note_scrub};
   }
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);

@@ -101,6 +101,8 @@ class Daemon {
   ExitCode Serve(absl::Status* status);
   // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
+  // On the loop's thread.
+  monitor::DaemonFacts MonitorFacts() const;
   ExitCode StartMonitor(absl::Status* status);
   ExitCode StartThrift(absl::Status* status);
   // Puts the wait for unchecked tables, access control and metrics in front of a handler.
@@ -142,6 +144,8 @@ class Daemon {
   rpc::ServerFacts facts_;
   monitor::Activity activity_;             // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
+  std::optional<duties::ScrubProgress> scrub_progress_;  // likewise
+  const std::chrono::milliseconds max_replica_lag_ = settings_.monitor.max_replica_lag;
   std::atomic<bool> failed_ = false;
   std::atomic<bool> uses_storage_ = true;
   bool serving_ = false;

@@ -238,6 +238,13 @@ void AddStoreKeys(std::vector<Setting>* table) {
       [](Settings & s) -> auto& { return s.monitor.interval; },
       milliseconds(10),
       milliseconds(86'400'000)));
+  table->push_back(DurationKey(
+      "monitor.max_replica_lag",
+      "1h",
+      "How long after its last round a replica counts as a problem.",
+      [](Settings & s) -> auto& { return s.monitor.max_replica_lag; },
+      kSecond,
+      3650 * kDay));
   table->push_back(ListKey(
       "warehouse.roots",
       {},

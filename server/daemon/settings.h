@@ -34,6 +34,7 @@ struct Settings {
   struct Monitor {
     std::string listen;  // empty: off
     std::chrono::milliseconds interval{0};
+    std::chrono::milliseconds max_replica_lag{0};
   } monitor;
   struct Thrift {
     std::string listen;  // PORT or HOST:PORT; empty: off

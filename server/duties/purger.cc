@@ -104,6 +104,8 @@ void RecordPurge(state::State& state,
                  state::Unit& unit) {
   if (outcome.kind == PurgeOutcome::kUndropEnded)
     return state.FinishUndrop(target.table, outcome.refusal, unit);
+  state.NoteLeftovers(target.table, target.partition, outcome.kind == PurgeOutcome::kNeedsCleaning);
+  if (outcome.kind == PurgeOutcome::kWaiting) return;
   if (outcome.kind == PurgeOutcome::kGone) return state.FinishPurge(target, unit);
   const state::EnqueueCompaction command{.table = target.name,
                                          .partition = target.partition,
@@ -380,9 +382,10 @@ void Purger::Purge(const std::vector<state::PurgeTarget>& targets) {
     const absl::StatusOr<Outcome> outcome = Handle(target);
     if (!outcome.ok()) {
       Log(LogLevel::kWarn, "purge.failed", {{"path", dir}, {"error", MessageOf(outcome.status())}});
-    } else if (outcome->kind != PurgeOutcome::kWaiting) {
+    } else {
       outcomes.emplace_back(target, *outcome);
-      if (outcome->kind != PurgeOutcome::kNeedsCleaning) attempts_.erase(key);
+      if (outcome->kind == PurgeOutcome::kGone || outcome->kind == PurgeOutcome::kUndropEnded)
+        attempts_.erase(key);
     }
   }
   AskStatus(

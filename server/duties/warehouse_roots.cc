@@ -39,6 +39,12 @@ class WarehouseRoots::Watcher {
   RootIdentity& identity() { return identity_; }
   // A former root is forgotten with its last table.
   bool in_use() const { return in_use_; }
+  RootStatus status() {
+    RootStatus status{identity_.root(), identity_.problem(), std::nullopt};
+    const absl::MutexLock lock(&mutex_);
+    if (status.problem.ok()) status.space = space_;
+    return status;
+  }
 
   void Start(CommandPort& port, Executor& executor, Clock& clock) {
     port_ = &port;
@@ -86,7 +92,9 @@ class WarehouseRoots::Watcher {
           {{"root", identity_.root()}, {"error", MessageOf(status)}});
     }
     failing_ = failed;
+    const std::optional<fs::DiskSpace> space = fs::SpaceAt(identity_.root());
     const absl::MutexLock lock(&mutex_);
+    space_ = space;
     marked_at_ = facts.stamp;
     owes_advance_ = facts.written && !status.ok();
   }
@@ -108,6 +116,7 @@ class WarehouseRoots::Watcher {
   bool failing_ = false;  // used on the executor
   absl::Mutex mutex_;
   state::WorkStamp marked_at_ ABSL_GUARDED_BY(mutex_);
+  std::optional<fs::DiskSpace> space_ ABSL_GUARDED_BY(mutex_);
   bool owes_advance_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
@@ -186,11 +195,12 @@ std::vector<const RootIdentity*> WarehouseRoots::All() const {
   return all;
 }
 
-std::map<std::string, bool> WarehouseRoots::Recognized() const {
-  std::map<std::string, bool> recognized;
-  for (const RootIdentity* identity : All())
-    recognized[identity->root()] = identity->problem().ok();
-  return recognized;
+std::vector<RootStatus> WarehouseRoots::Statuses() const {
+  std::vector<RootStatus> statuses;
+  for (const auto& watcher : watchers_) {
+    if (watcher->in_use()) statuses.push_back(watcher->status());
+  }
+  return statuses;
 }
 
 }  // namespace skep::duties

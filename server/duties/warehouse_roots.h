@@ -1,13 +1,13 @@
 #pragma once
 
 #include <chrono>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "server/duties/command_port.h"
 #include "server/duties/duties.h"
+#include "server/duties/duty_status.h"
 #include "server/duties/root_identity.h"
 #include "storage/fs/checked_file_system.h"
 
@@ -35,7 +35,7 @@ class WarehouseRoots {
   // The root that holds `path`, or nullptr.
   RootIdentity* Find(const std::string& path) const;
   std::vector<const RootIdentity*> All() const;
-  std::map<std::string, bool> Recognized() const;  // by root
+  std::vector<RootStatus> Statuses() const;
 
  private:
   class Watcher;

@@ -1,10 +1,12 @@
 #include "server/monitor/admin_server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/duties/blocking_call.h"
 #include "server/monitor/metrics.h"
-#include "server/monitor/status_page.h"
+#include "server/monitor/pages/status_page.h"
+#include "server/monitor/pages/table_page.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::monitor {
@@ -15,7 +17,7 @@ absl::StatusOr<std::string> InactivePage(Page page,
   if (!failover) return absl::UnavailableError("shutting down");
   if (page == Page::kLive) return "ok\n";
   if (page == Page::kMetrics) return StandbyMetricsText(version, *failover);
-  if (page == Page::kStatus) return StandbyPage(*failover);
+  if (page == Page::kStatus || page == Page::kTable) return StandbyPage(*failover);
   return absl::UnavailableError("standby" +
                                 (failover->problem.empty() ? "" : ": " + failover->problem));
 }
@@ -29,7 +31,7 @@ AdminServer::AdminServer(
       census_(port, fs),
       executor_("skep-census", 1, clock) {
   executor_.Post([this] { RunCensus(); });
-  http_.SetPages([this](Page page) { return Render(page); });
+  http_.SetPages([this](const PageRequest& request) { return Render(request); });
 }
 
 AdminServer::~AdminServer() {
@@ -38,29 +40,54 @@ AdminServer::~AdminServer() {
   executor_.Stop();
 }
 
-absl::StatusOr<std::string> AdminServer::Render(Page page) {
+absl::StatusOr<std::string> AdminServer::Render(const PageRequest& request) {
+  const Page page = request.page;
   if (page == Page::kLive || page == Page::kReady) {
-    SKEP_RETURN_IF_ERROR(CheckHealth(page == Page::kReady));
+    SKEP_RETURN_IF_ERROR(CheckServing(page == Page::kReady));
     return "ok\n";
   }
   SKEP_ASSIGN_OR_RETURN(const Overview overview, TakeOverview());
-  return page == Page::kMetrics ? MetricsText(overview) : StatusPage(overview);
+  if (page == Page::kTable) {
+    const auto read = [request](state::State& state, state::Now now, state::Unit&) {
+      return ReadTableDetails(state, now, request.table, request.after);
+    };
+    SKEP_ASSIGN_OR_RETURN(TableDetails details, duties::BlockingCall<TableDetails>(port_, read));
+    const int64_t trash_bytes = options_.trash.totals().by_table[details.table.id];
+    return TablePage(std::move(details), trash_bytes, overview);
+  }
+  SKEP_ASSIGN_OR_RETURN(const Inventory inventory, TakeInventory());
+  return page == Page::kMetrics ? MetricsText(overview, inventory)
+                                : StatusPage(overview, inventory);
 }
 
 absl::StatusOr<Overview> AdminServer::TakeOverview() {
-  const auto read = [facts = options_.facts](const state::State& state, state::Now now) {
-    Overview overview = ReadOverview(state, now);
-    overview.daemon = facts();
-    overview.tables_outside_roots =
-        std::ssize(state.TablesOutside(overview.daemon.warehouse_roots));
-    return overview;
-  };
-  SKEP_ASSIGN_OR_RETURN(Overview overview, duties::BlockingRead(port_, read));
-  overview.partitions = census_.Leaders();
-  return overview;
+  return duties::BlockingRead(port_,
+                              [facts = options_.facts](const state::State& state, state::Now now) {
+                                return ReadOverview(state, now, facts());
+                              });
 }
 
-absl::Status AdminServer::CheckHealth(bool ready) {
+absl::StatusOr<Inventory> AdminServer::TakeInventory() {
+  const auto read = [](const state::State& state, state::Now) {
+    return std::pair(state.StoredTables(), state.TrashLimit());
+  };
+  SKEP_ASSIGN_OR_RETURN(auto known, duties::BlockingRead(port_, read));
+  duties::TrashKeeper::Totals trash = options_.trash.totals();
+  Inventory inventory{
+      .trash_bytes = trash.bytes, .trash_limit = known.second, .partitions = census_.Leaders()};
+  for (state::StoredTable& table : known.first) {
+    if (table.stage != state::StoredTable::Stage::kLive) continue;
+    inventory.bytes += table.recorded.bytes;
+    const int64_t trash_bytes = trash.by_table[table.id];
+    inventory.tables.push_back({std::move(table), trash_bytes});
+  }
+  std::ranges::stable_sort(inventory.tables, std::greater(), [](const Inventory::Table& table) {
+    return table.stored.recorded.bytes + table.trash_bytes;
+  });
+  return inventory;
+}
+
+absl::Status AdminServer::CheckServing(bool ready) {
   const auto read = [facts = options_.facts](const state::State&, state::Now) { return facts(); };
   SKEP_ASSIGN_OR_RETURN(const DaemonFacts facts, duties::BlockingRead(port_, read));
   if (ready && facts.draining) return absl::UnavailableError("shutting down");

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "server/duties/trash/trash_keeper.h"
 #include "server/monitor/delta_census.h"
 #include "server/monitor/http_server.h"
 #include "storage/base/thread_executor.h"
@@ -22,6 +23,7 @@ class AdminServer {
   struct Options {
     std::chrono::milliseconds census_interval{0};
     std::function<DaemonFacts()> facts;  // called on the loop's thread
+    const duties::TrashKeeper& trash;
   };
 
   // All must outlive the server.
@@ -33,10 +35,11 @@ class AdminServer {
   ~AdminServer();
 
  private:
-  absl::StatusOr<std::string> Render(Page page);
+  absl::StatusOr<std::string> Render(const PageRequest& request);
   absl::StatusOr<Overview> TakeOverview();
+  absl::StatusOr<Inventory> TakeInventory();
   // Whether the loop answers and, if `ready`, takes new transactions.
-  absl::Status CheckHealth(bool ready);
+  absl::Status CheckServing(bool ready);
   void RunCensus();
 
   const Options options_;

@@ -77,15 +77,17 @@ void HttpServer::SetPages(Pages active) {
 
 void HttpServer::AddRoutes() {
   const auto route = [this](const char* path, Page page, const char* type) {
-    http_->Get(path, [this, page, type](const httplib::Request&, httplib::Response& out) {
+    http_->Get(path, [this, page, type](const httplib::Request& in, httplib::Response& out) {
+      const PageRequest request{page, in.get_param_value("name"), in.get_param_value("after")};
       const absl::ReaderMutexLock lock(&mutex_);
-      const absl::StatusOr<std::string> body = active_ ? active_(page) : inactive_(page);
-      out.status = body.ok() ? 200 : 503;
+      const absl::StatusOr<std::string> body = active_ ? active_(request) : inactive_(request);
+      out.status = body.ok() ? 200 : absl::IsNotFound(body.status()) ? 404 : 503;
       out.set_content(body.ok() ? *body : MessageOf(body.status()) + "\n",
                       body.ok() ? type : "text/plain; charset=utf-8");
     });
   };
   route("/", Page::kStatus, "text/html; charset=utf-8");
+  route("/table", Page::kTable, "text/html; charset=utf-8");
   route("/metrics", Page::kMetrics, "text/plain; version=0.0.4; charset=utf-8");
   route("/livez", Page::kLive, "text/plain");
   route("/readyz", Page::kReady, "text/plain");

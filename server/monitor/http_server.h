@@ -15,13 +15,19 @@ class Server;
 
 namespace skep::monitor {
 
-enum class Page { kStatus, kMetrics, kLive, kReady };
+enum class Page { kStatus, kTable, kMetrics, kLive, kReady };
 
-// Serves /, /metrics, /livez and /readyz. It stays up while the daemon changes its role.
+struct PageRequest {
+  Page page;
+  std::string table;  // for kTable, as is the last partition that is left out
+  std::string after;
+};
+
+// Serves /, /table, /metrics, /livez and /readyz. It stays up while the daemon changes its role.
 class HttpServer {
  public:
-  // Returns the body, or the reason for status 503. Called on several threads.
-  using Pages = std::function<absl::StatusOr<std::string>(Page)>;
+  // Returns the body, or the reason for status 404 or 503. Called on several threads.
+  using Pages = std::function<absl::StatusOr<std::string>(const PageRequest&)>;
 
   // `inactive` answers while no others are set.
   explicit HttpServer(Pages inactive);

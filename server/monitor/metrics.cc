@@ -11,6 +11,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include "server/monitor/health.h"
 #include "storage/base/text.h"
 
 namespace skep::monitor {
@@ -83,7 +84,7 @@ void AddServer(const DaemonFacts& daemon, Families& out) {
   out.Family("skep_store_full", "1 while a full disk keeps new transactions out.")
       .Add(daemon.store_full);
   out.Family("skep_restore_unreviewed", "1 while a restore keeps the initiator and cleaner off.")
-      .Add(daemon.restore_unreviewed);
+      .Add(!daemon.restore_report.empty());
   out.Family("skep_config_reload_failed", "1 if the last reload was rejected.")
       .Add(daemon.reload_failed);
   out.Family("skep_backup_last_success_timestamp_seconds", "Time of the newest backup, or 0.")
@@ -178,17 +179,44 @@ void AddCompactions(const Overview& overview, Families& out) {
       .Add(activity.compacted.rewritten, {{"method", "rewritten"}});
   out.Family("skep_compaction_workers", "Workers that asked for work recently.")
       .Add(overview.totals.active_workers);
-  out.Family("skep_tables", "Registered tables.").Add(overview.totals.tables);
+}
+
+void AddHealth(const Overview& overview, Families& out) {
+  const std::vector<Finding> findings = CheckHealth(overview);
+  out.Family("skep_health_findings", "Problems that each health check has found.");
+  for (const std::string_view check : HealthCheckNames())
+    out.Add(std::ranges::count(findings, check, &Finding::check), {{"check", std::string(check)}});
   out.Family("skep_tables_outside_roots", "Transactional tables outside warehouse.roots.")
-      .Add(overview.tables_outside_roots);
+      .Add(overview.outside_roots.size());
   out.Family("skep_warehouse_recognized",
              "0 while a root is unmounted, replaced or an older copy.");
-  for (const auto& [root, recognized] : overview.daemon.recognized_roots)
-    out.Add(recognized, {{"root", Printable(root)}});
+  for (const auto& [root, problem, space] : overview.daemon.roots)
+    out.Add(problem.ok(), {{"root", Printable(root)}});
+  out.Family("skep_warehouse_free_bytes", "Free space on the filesystem of a local root.");
+  for (const auto& [root, problem, space] : overview.daemon.roots) {
+    if (space) out.Add(space->free_bytes, {{"root", Printable(root)}});
+  }
   out.Family("skep_damaged_partitions", "Partitions whose files differ from the recorded ones.")
       .Add(overview.totals.damaged_partitions);
+  out.Family("skep_scrub_due_bytes", "Size of the files that the scrub has yet to read.");
+  if (overview.daemon.scrub) out.Add(overview.daemon.scrub->due_bytes);
+  out.Family("skep_replica_lag_seconds", "Age of the source's snapshot in a replica's last round.");
+  for (const auto& [name, lag] : overview.replicas)
+    out.Add(Seconds(lag), {{"table", name.ToString()}});
+}
+
+void AddInventory(const Inventory& inventory, Families& out) {
+  constexpr size_t kLargestTables = 20;
+  out.Family("skep_warehouse_bytes", "Size of the transactional tables.").Add(inventory.bytes);
+  out.Family("skep_trash_bytes", "Size of the trash.").Add(inventory.trash_bytes);
+  out.Family("skep_table_bytes", "Size of the largest tables, and of their trash.");
+  for (size_t i = 0; i < std::min(inventory.tables.size(), kLargestTables); ++i) {
+    const auto& [table, trash_bytes] = inventory.tables[i];
+    out.Add(table.recorded.bytes, {{"table", table.name.ToString()}, {"part", "files"}});
+    out.Add(trash_bytes, {{"table", table.name.ToString()}, {"part", "trash"}});
+  }
   out.Family("skep_partition_deltas", "Delta directories of the partitions with most of them.");
-  for (const auto& [table, partition, deltas] : overview.partitions)
+  for (const auto& [table, partition, deltas] : inventory.partitions)
     out.Add(deltas, {{"table", table.ToString()}, {"partition", Printable(partition)}});
 }
 
@@ -201,12 +229,15 @@ std::string StandbyMetricsText(const std::string& version, const meta::FailoverS
   return out.Text();
 }
 
-std::string MetricsText(const Overview& overview) {
+std::string MetricsText(const Overview& overview, const Inventory& inventory) {
   Families out;
   AddServer(overview.daemon, out);
   AddCalls(overview.daemon, out);
   AddTransactions(overview, out);
   AddCompactions(overview, out);
+  AddHealth(overview, out);
+  out.Family("skep_tables", "Registered tables.").Add(overview.totals.tables);
+  AddInventory(inventory, out);
   return out.Text();
 }
 

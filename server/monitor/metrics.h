@@ -7,7 +7,7 @@
 namespace skep::monitor {
 
 // In Prometheus's text format. docs/monitoring.md lists the metrics.
-std::string MetricsText(const Overview& overview);
+std::string MetricsText(const Overview& overview, const Inventory& inventory);
 std::string StandbyMetricsText(const std::string& version, const meta::FailoverStatus& failover);
 
 }  // namespace skep::monitor

@@ -1,6 +1,7 @@
 #include "server/monitor/overview.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace skep::monitor {
 namespace {
@@ -32,7 +33,7 @@ std::vector<state::Blocker> ChainOf(const state::State& state, LockId lock, stat
 
 }  // namespace
 
-Overview ReadOverview(const state::State& state, state::Now now) {
+Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts daemon) {
   Overview overview;
   overview.now = now.wall;
   overview.totals = state.Summary(now);
@@ -48,6 +49,13 @@ Overview ReadOverview(const state::State& state, state::Now now) {
     for (CompactionRow& row : state.Compactions({.states = {listed}, .limit = Overview::kMaxRows}))
       overview.compactions.push_back(std::move(row));
   }
+  overview.failures = state.StandingFailures(Overview::kMaxRows);
+  overview.suspended = state.SuspendedTables();
+  overview.outside_roots = state.TablesOutside(daemon.warehouse_roots);
+  overview.concerns = state.TableConcerns();
+  overview.replicas = state.ReplicaLags(now.wall);
+  overview.future_commit_time = state.FutureCommitTime(now);
+  overview.daemon = std::move(daemon);
   return overview;
 }
 

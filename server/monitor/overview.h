@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "server/duties/duty_status.h"
 #include "server/monitor/activity.h"
 #include "server/monitor/call_meter.h"
 #include "server/state/state.h"
@@ -27,7 +29,7 @@ struct DaemonFacts {
   meta::ArchiveStatus archive;
   bool draining = false;
   bool store_full = false;
-  bool restore_unreviewed = false;
+  std::string restore_report;  // set while it is unreviewed
   bool reload_failed = false;
   int64_t calls_in_flight = 0;
   int64_t write_batches = 0;
@@ -37,7 +39,14 @@ struct DaemonFacts {
   std::optional<Timestamp> certificate_expiry;
   std::optional<meta::FailoverStatus> failover;
   std::vector<std::string> warehouse_roots = {};
-  std::map<std::string, bool> recognized_roots = {};  // also former ones that hold tables
+  std::vector<duties::RootStatus> roots = {};  // also former ones that hold tables
+  std::string store_path = {};
+  std::optional<fs::DiskSpace> store_space = {};
+  absl::Status store_backlog = {};  // why the store's tables cannot follow its log
+  bool cleaner = false;
+  int64_t workers = 0;
+  std::optional<duties::ScrubProgress> scrub = {};
+  std::chrono::milliseconds max_replica_lag{0};
 };
 
 // The server at one moment.
@@ -56,11 +65,29 @@ struct Overview {
   std::vector<state::TxnInfo> transactions;  // oldest first
   std::vector<Wait> waits;                   // oldest first
   std::vector<CompactionRow> compactions;    // unfinished ones, then failed ones
-  std::vector<PartitionDeltas> partitions;   // most deltas first
-  int64_t tables_outside_roots = 0;
+  std::vector<CompactionRow> failures;       // that no later compaction has followed
+  std::vector<TableName> suspended;
+  std::vector<TableName> outside_roots;
+  std::vector<state::TableConcern> concerns;
+  std::vector<state::ReplicaLag> replicas;
+  std::optional<Timestamp> future_commit_time;
 };
 
-// Fills everything but `daemon`, `partitions` and `tables_outside_roots`.
-Overview ReadOverview(const state::State& state, state::Now now);
+Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts daemon);
+// Is called on the loop's thread.
+using ReadsOverview = std::function<Overview(const state::State&, state::Now)>;
+
+// What the warehouse holds.
+struct Inventory {
+  struct Table {
+    state::StoredTable stored;
+    int64_t trash_bytes = 0;
+  };
+  std::vector<Table> tables = {};  // the live ones, largest first
+  int64_t bytes = 0;
+  int64_t trash_bytes = 0;  // also of dropped and external tables
+  std::optional<int64_t> trash_limit;
+  std::vector<PartitionDeltas> partitions;  // most deltas first
+};
 
 }  // namespace skep::monitor

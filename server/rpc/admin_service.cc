@@ -8,6 +8,7 @@
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/lock_wire.h"
+#include "server/monitor/health.h"
 #include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/commands/lock_commands.h"
 #include "server/rpc/commands/txn_commands.h"
@@ -18,7 +19,6 @@
 #include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
-#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -58,16 +58,11 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_workers(facts.workers);
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
-  for (const state::SweepTarget& table : context.state.SweepTargets()) {
-    if (!table.suspended_at || response->suspended_tables_size() == 100) continue;
-    const auto progress = state::ProgressOf(context.state.CheckNotSuspended(table.id));
-    if (!progress || progress == state::CheckProgress::kFailed)
-      response->add_suspended_tables(table.name.ToString());
+  for (const TableName& table : context.state.SuspendedTables()) {
+    if (response->suspended_tables_size() < 100) response->add_suspended_tables(table.ToString());
   }
   response->set_restore_report_path(facts.restore_report);
   response->set_pending_purge_count(context.state.PendingPurges());
-  if (const auto future = context.state.FutureCommitTime(context.now))
-    wire::ToProto(*future, response->mutable_future_commit_time());
   response->set_reload_failed(facts.reload_failed);
   if (facts.certificate_expiry)
     wire::ToProto(*facts.certificate_expiry, response->mutable_certificate_expiry_time());
@@ -90,6 +85,21 @@ void AddArchiveStatus(const meta::ArchiveStatus& status, v1::GetStatusResponse* 
   archive->set_commit_seq(status.seq.value());
   wire::ToProto(status.lag, archive->mutable_lag());
   archive->set_error(wire::WireText(MessageOf(status.error)));
+}
+
+absl::Status ReportHealth(const Dependencies& d,
+                          Context& context,
+                          v1::CheckHealthResponse* response) {
+  if (!d.overview) return MakeError(ErrorReason::kNotSupported, "this server has no health checks");
+  for (const auto& finding : monitor::CheckHealth(d.overview(context.state, context.now))) {
+    v1::CheckHealthResponse::Finding& out = *response->add_findings();
+    out.set_check(std::string(finding.check));
+    out.set_area(std::string(finding.area));
+    out.set_table(finding.table);
+    out.set_problem(wire::WireText(finding.problem));
+    out.set_remedy(wire::WireText(finding.remedy));
+  }
+  return absl::OkStatus();
 }
 
 void AddStep(int level,
@@ -266,6 +276,10 @@ loop::Service MakeAdminService(const Dependencies& d) {
         if (d.archive != nullptr) AddArchiveStatus(d.archive->status(), response);
         return GetStatus(d.facts, context, response);
       }));
+  methods.push_back(MakeMethod<v1::CheckHealthRequest, v1::CheckHealthResponse>(
+      Path("CheckHealth"),
+      {.call_class = loop::CallClass::kOperator},
+      [&d](const auto&, Context& context, auto* out) { return ReportHealth(d, context, out); }));
   methods.push_back(MakeMethod<v1::SeedTransactionIdsRequest, v1::SeedTransactionIdsResponse>(
       Path("SeedTransactionIds"), {}, SeedTransactionIds));
   methods.push_back(MakeMethod<v1::ExplainLockRequest, v1::ExplainLockResponse>(

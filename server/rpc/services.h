@@ -8,6 +8,7 @@
 #include "server/loop/call.h"
 #include "server/loop/loop_port.h"
 #include "server/loop/reach.h"
+#include "server/monitor/overview.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/clock.h"
 #include "storage/base/executor.h"
@@ -54,6 +55,7 @@ struct Dependencies {
   loop::ReachOf reach_of = [](const loop::Peer&, const state::State&) { return loop::Reach(); };
   meta::ArchivingStore* archive = nullptr;  // without one there are no backups
   duties::TrashKeeper* trash = nullptr;
+  monitor::ReadsOverview overview = {};
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

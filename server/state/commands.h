@@ -482,6 +482,7 @@ struct DuePartition {
   Timestamp checked_at{};  // the oldest among them
   TableId table;
   std::string partition;
+  int64_t bytes = 0;
   friend auto operator<=>(const DuePartition&, const DuePartition&) = default;
 };
 // A file is due if it was last checked no later than this.

@@ -90,6 +90,7 @@ struct State::Impl {
   std::map<TableId, Suspension> suspended;
   std::map<std::string, absl::Status> root_problems;  // of those that are not recognized
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
+  std::set<std::pair<TableId, std::string>> leftovers;  // dropped partitions with unknown files
   ChangeLog changes;
   LockTable lock_table;
   LockRows lock_rows;

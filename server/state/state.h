@@ -12,6 +12,7 @@
 
 #include "server/state/catalog/dropped_contents.h"
 #include "server/state/catalog/roots.h"
+#include "server/state/catalog/table_concerns.h"
 #include "server/state/commands.h"
 #include "server/state/delegation_tokens.h"
 #include "server/state/events.h"
@@ -352,6 +353,8 @@ class State {
                                           const std::string& after,
                                           size_t limit) const;
   PastFiles FilesSince(const TableRow& table, const std::string& partition, Timestamp time) const;
+  // The last readable ones, without a pin.
+  std::vector<CommittedVersion> NewestVersions(TableId table, int64_t limit, Now now) const;
   // Gives up the expired states of a live table.
   TrashLimits ExpireHistory(TableId table, Now now, Unit& unit);
   // Gives up its past states and its statistics, and has the sweeper empty its trash. That
@@ -409,6 +412,18 @@ class State {
                               Unit& unit);
   // At a source: stores the highest transaction id for the daemon's `run`. Returns those of all runs.
   std::map<int64_t, TxnId> NoteReplication(int64_t run, Unit& unit);
+  // At a target (replica_lag.cc). A `name` with an empty table stands for its database.
+  void NoteReplicaRound(uint64_t store, const TableName& name, Timestamp time, Unit& unit);
+  std::vector<ReplicaLag> ReplicaLags(Timestamp now) const;
+
+  // -- health (table_concerns.cc)
+  std::vector<TableConcern> TableConcerns() const;
+  // Whether the purger has found more than the empty base in a dropped partition. Not stored.
+  void NoteLeftovers(TableId table, const std::string& partition, bool has_files);
+  // Without those whose check after a start is still under way.
+  std::vector<TableName> SuspendedTables() const;
+  // The failed compactions that no later one of their table or partition has followed.
+  std::vector<CompactionRow> StandingFailures(size_t limit) const;
 
   // -- databases
   // Returns false if it exists.

@@ -23,6 +23,12 @@ std::optional<ReplicaSource> ReplicaSource::Parse(std::string_view text) {
   return ReplicaSource{static_cast<uint64_t>(numbers[0]), TableId(numbers[1]), TxnId(numbers[2])};
 }
 
+std::string AdviceOnReplicas(const std::vector<std::string>& endpoints) {
+  if (endpoints.empty()) return "";
+  return "the replica at " + Printable(JoinText(endpoints, " or ")) +
+         " may have the last good copy of a missing or changed file; copy it back from there";
+}
+
 std::optional<ReplicaSource> SourceOfReplica(const TableRow& table) {
   if (table.kind == TableKind::kExternal || table.properties.empty()) return std::nullopt;
   const auto found = table.properties.find(kReplicaProperty);

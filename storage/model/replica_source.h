@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "storage/model/rows.h"
 
@@ -32,6 +33,9 @@ struct ReplicaSource {
   static std::optional<ReplicaSource> Parse(std::string_view text);
   std::string ToString() const;  // "STORE/TABLE/TXN"
 };
+
+// Names the replicas that may have what a damaged table has lost. Empty without any.
+std::string AdviceOnReplicas(const std::vector<std::string>& endpoints);
 
 // Unset unless the table is a replica.
 std::optional<ReplicaSource> SourceOfReplica(const TableRow& table);

@@ -14,6 +14,7 @@
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "client/table/warehouse_check.h"
+#include "proto/wire/base_wire.h"
 #include "skep/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -291,6 +292,15 @@ class ReplicationRound {
   std::deque<TableCopy> copies_;
 };
 
+// The round has succeeded either way. Without this, the target reports too long a lag.
+void NoteRound(Session& target, uint64_t source_store, const TableChoice& tables, MonoTime began) {
+  v1::NoteReplicaRoundRequest request;
+  request.set_source_store(source_store);
+  for (const TableName& name : tables.names) wire::ToProto(name, request.add_tables());
+  request.set_age_ms((target.impl().clock().MonoNow() - began) / std::chrono::milliseconds(1));
+  target.impl().Call(std::move(request)).IgnoreError();
+}
+
 absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
                                                            Session& target,
                                                            fs::FileSystem& fs,
@@ -299,6 +309,7 @@ absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
   const auto begun = BeginReplication(target, options.tables, options.lock, options.on_wait);
   SKEP_RETURN_IF_ERROR(AboutTarget(begun.status(), target));
   const std::unique_ptr<Transaction>& txn = *begun;
+  const MonoTime began = target.impl().clock().MonoNow();
   SKEP_ASSIGN_OR_RETURN(const SourceSnapshot snapshot,
                         SourceSnapshot::Take(source, options.tables));
   auto report = ReplicationRound(source, target, fs, options, snapshot, *txn).Run();
@@ -306,6 +317,7 @@ absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
   // They have nothing left to commit, but an abort would stay on record.
   snapshot.txn->Commit().IgnoreError();
   txn->Commit().IgnoreError();
+  if (!options.dry_run) NoteRound(target, snapshot.store, options.tables, began);
   return report;
 }
 

@@ -142,7 +142,11 @@ void DefineOperations(CLI::App& app, const Choose& choose) {
               "doctor",
               "Looks for trouble on the server and says what to do about it.\n\nExample:\n  "
               "skepctl doctor\n",
-              [](CLI::App&, auto&) {});
+              [](CLI::App& command, auto& draft) {
+                command.add_flag("--all",
+                                 draft.options.all,
+                                 "look at the files of all tables now, however many there are");
+              });
   Add<AcceptFiles>(
       app,
       choose,

@@ -3,7 +3,6 @@
 #include "client/cli/arguments/resource.h"
 #include "client/session/definitions.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::cli {
@@ -40,9 +39,7 @@ absl::StatusOr<std::string> FileAuditor::AdviseOnReplicas(const TableName& table
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run_->session());
   SKEP_ASSIGN_OR_RETURN(const auto endpoints,
                         client::GetAttachedValues(*session, table, kReplicaAttachment));
-  if (endpoints.empty()) return "";
-  return "the replica at " + Printable(JoinText(endpoints, " or ")) +
-         " may have the last good copy of a missing or changed file; copy it back from there";
+  return AdviceOnReplicas(endpoints);
 }
 
 }  // namespace skep::cli

@@ -1,7 +1,8 @@
-// `doctor`: checks what the server reports against the limits at which an operator should act.
+// `doctor`: prints the findings of the server's health checks. It adds what only this host can
+// see, and what a fresh look at the files of tables shows.
 
 #include <algorithm>
-#include <map>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -12,22 +13,19 @@
 #include "client/cli/version.h"
 #include "client/table/check_spelling.h"
 #include "proto/wire/root_wire.h"
+#include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
-#include "storage/model/held_properties.h"
 #include "storage/model/history/retention.h"
-#include "storage/model/hive/partition_management.h"
-#include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/inspect/faulty_indexes.h"
 
 namespace skep::cli {
 namespace {
 
-using std::chrono::hours;
 using std::chrono::minutes;
 
 struct Finding {
@@ -36,6 +34,12 @@ struct Finding {
   std::string remedy;
 };
 
+bool HasStruct(const v1::Table& table) {
+  return std::ranges::any_of(table.columns(), [](const v1::Column& column) {
+    return column.type().find("struct<") != std::string::npos;
+  });
+}
+
 class Examination {
  public:
   Examination(Run& run, v1::GetStatusResponse status)
@@ -43,17 +47,18 @@ class Examination {
         status_(std::move(status)),
         now_(TimeOf(status_.now_time()).value_or(Timestamp())) {}
 
-  absl::StatusOr<std::vector<Finding>> Findings() {
-    CheckServer();
-    CheckConfiguration();
-    CheckStore();
-    if (status_.has_failover()) CheckFailover(status_.failover());
+  // The server is asked last, because it learns from the look at the files.
+  absl::StatusOr<std::vector<Finding>> Findings(bool all_tables) {
     CheckThisHost();
     CheckRoots();
-    SKEP_RETURN_IF_ERROR(CheckFiles());
-    SKEP_RETURN_IF_ERROR(CheckLocks());
-    SKEP_RETURN_IF_ERROR(CheckCompactions());
-    SKEP_RETURN_IF_ERROR(CheckFieldSpelling());
+    SKEP_RETURN_IF_ERROR(CheckTables(all_tables));
+    SKEP_RETURN_IF_ERROR(AddServerFindings());
+    if (const int64_t count = status_.pending_purge_count(); count > 0) {
+      run_.Say(fmt::format(
+          "note: dropped tables and partitions whose files are still there: {}; the cleaner "
+          "deletes them once no older transaction is open, and a lease after the abort of one",
+          count));
+    }
     return std::move(findings_);
   }
 
@@ -62,103 +67,80 @@ class Examination {
     findings_.push_back({check, problem, remedy});
   }
 
-  std::chrono::milliseconds Age(const google::protobuf::Timestamp& time) const {
-    return now_ - TimeOf(time).value_or(now_);
-  }
-
-  void AddSuspended(const std::string& table) {
-    Add("tables", table + " is suspended", "`skepctl read " + table + " --limit 1` says why");
-  }
-
-  void CheckServer() {
-    const auto& duties = status_.duties();
-    if (const std::string report = status_.restore_report_path(); !report.empty()) {
-      Add("restore",
-          "automatic compaction and cleaning are off after a restore",
-          "check the tables, remove " + report + " and reload skepd");
-    } else if (!duties.cleaner()) {
-      Add("cleaner",
-          "the cleaner is off, so replaced files are never removed",
-          "set cleaner.enabled");
+  absl::Status AddServerFindings() {
+    const auto health = run_.Call(v1::CheckHealthRequest());
+    if (absl::IsUnimplemented(health.status())) {
+      Add("version",
+          "skepd is too old to report its own health",
+          "upgrade it, or use the skepctl of its release");
+      return absl::OkStatus();
     }
-    if (const int64_t count = status_.pending_purge_count(); count > 0) {
-      run_.Say(fmt::format(
-          "note: dropped tables and partitions whose files are still there: {}; the cleaner "
-          "deletes them once no older transaction is open, and a lease after the abort of one",
-          count));
+    SKEP_RETURN_IF_ERROR(health.status());
+    const std::vector<Finding> own = std::exchange(findings_, {});
+    for (const auto& one : health->findings()) {
+      if (one.area() != "files" || !damaged_.contains(one.table()))
+        Add(one.area(), one.problem(), one.remedy());
     }
-    for (const std::string& name : status_.suspended_tables()) AddSuspended(name);
-    if (status_.has_future_commit_time()) {
-      Add("clock",
-          "the server's clock is " + FormatSpan(-Age(status_.future_commit_time())) +
-              " behind the newest commit, so changed tables cannot be read as of a time",
-          "correct the clock if it is wrong; otherwise skepd moves the times of those commits back "
-          "within ten minutes");
-    }
-    if (status_.warehouse_roots().empty())
-      Add("warehouse", "no table can be created", "set warehouse.roots");
-    if (const auto& oldest = status_.oldest_open_transaction();
-        Age(oldest.open_time()) > hours(1)) {
-      Add("transactions",
-          fmt::format("transaction {} has been open for {}",
-                      oldest.txn_id(),
-                      FormatSpan(Age(oldest.open_time()))),
-          "skepctl explain transaction " + std::to_string(oldest.txn_id()));
-    }
-  }
-
-  absl::Status CheckFiles() {
-    constexpr int kProblemsPerTable = 5;
-    SKEP_ASSIGN_OR_RETURN(const auto tables, run_.List(v1::ListTablesRequest()));
-    FileAuditor auditor(run_);
-    for (const auto& table : tables.tables()) {
-      const auto& name = table.name();
-      CheckHeldRetention(table);
-      const auto& suspended = status_.suspended_tables();
-      if (std::find(suspended.begin(), suspended.end(), TableOf(name)) != suspended.end()) continue;
-      if (IsInUnrecognizedRoot(table.location())) continue;
-      const auto reply = auditor.Check({name.database(), name.table()});
-      if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable) continue;
-      // This may have been the first use of the table since the daemon started.
-      if (ReasonOf(reply.status()) == ErrorReason::kTableAheadOfStore ||
-          MetadataOf(reply.status())["check"] == "failed") {
-        AddSuspended(TableOf(name));
-        continue;
-      }
-      if (!reply.ok()) {
-        Add("files",
-            "the files of " + TableOf(name) + " cannot be verified: " + MessageOf(reply.status()),
-            "skepctl check " + table.location());
-        continue;
-      }
-      SKEP_RETURN_IF_ERROR(CheckErasure(table));
-      const auto& problems = reply->problems();
-      const std::string replicas =
-          problems.empty() ? ""
-                           : auditor.AdviseOnReplicas({name.database(), name.table()}).value_or("");
-      for (int i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
-        Add("files",
-            problems[i].message(),
-            "`skepctl accept-files " + TableOf(name) + " --dry-run` lists all differences" +
-                (replicas.empty() ? "" : "; " + replicas));
-      }
-      if (const absl::Status checked = problems.empty() ? CheckRowIndexes(table) : absl::OkStatus();
-          !checked.ok())
-        run_.Warn("the row indexes of " + TableOf(name) +
-                  " were not checked: " + MessageOf(checked));
-    }
+    findings_.insert(findings_.end(), own.begin(), own.end());
     return absl::OkStatus();
   }
 
-  void CheckHeldRetention(const v1::Table& table) {
-    const auto held = table.properties().find(HeldPropertyName(kPartitionRetentionProperty));
-    if (held == table.properties().end() || table.properties().contains(kReplicaProperty)) return;
-    Add("retention",
-        TableOf(table.name()) + ": " +
-            DescribeHeldProperty(kPartitionRetentionProperty, held->second),
-        HeldPropertyRemedy({table.name().database(), table.name().table()},
-                           kPartitionRetentionProperty,
-                           held->second));
+  // Takes the smallest tables, as many as take about a second on a local disk.
+  absl::Status CheckTables(bool all) {
+    constexpr int64_t kMostPartitions = 1000, kLeastPerTable = 3;
+    SKEP_ASSIGN_OR_RETURN(const auto listed, run_.List(v1::ListTablesRequest()));
+    std::vector<const v1::Table*> tables(listed.tables().pointer_begin(),
+                                         listed.tables().pointer_end());
+    std::ranges::stable_sort(tables, {}, &v1::Table::partition_count);
+    int64_t partitions = 0, skipped = 0;
+    for (const v1::Table* table : tables) {
+      if (table->kind() == v1::TABLE_KIND_EXTERNAL && !HasStruct(*table)) continue;
+      partitions += std::max(table->partition_count(), kLeastPerTable);
+      if (!all && partitions > kMostPartitions) {
+        ++skipped;
+      } else if (!IsRefused(*table)) {
+        SKEP_RETURN_IF_ERROR(CheckFiles(*table));
+        SKEP_RETURN_IF_ERROR(CheckFieldSpelling(*table));
+      }
+    }
+    if (skipped > 0)
+      run_.Say("note: for " + Counted(skipped, "table") +
+               ", this shows only what the daemon's hourly check of files has found; `skepctl "
+               "doctor --all` looks at every file now");
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckFiles(const v1::Table& table) {
+    constexpr int kProblemsPerTable = 5;
+    if (table.kind() == v1::TABLE_KIND_EXTERNAL) return absl::OkStatus();
+    const TableName name{table.name().database(), table.name().table()};
+    const auto reply = auditor_.Check(name);
+    // The server reports a table that this, its first use, has suspended.
+    if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable ||
+        ReasonOf(reply.status()) == ErrorReason::kTableAheadOfStore ||
+        MetadataOf(reply.status())["check"] == "failed")
+      return absl::OkStatus();
+    if (!reply.ok()) {
+      Add("files",
+          "the files of " + name.ToString() + " cannot be verified: " + MessageOf(reply.status()),
+          "skepctl check " + table.location());
+      return absl::OkStatus();
+    }
+    const auto& problems = reply->problems();
+    const std::string replicas =
+        problems.empty() ? "" : auditor_.AdviseOnReplicas(name).value_or("");
+    for (int i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
+      damaged_.insert(name.ToString());
+      Add("files",
+          problems[i].message(),
+          "`skepctl accept-files " + name.ToString() + " --dry-run` lists all differences" +
+              (replicas.empty() ? "" : "; " + replicas));
+    }
+    if (const absl::Status checked = problems.empty() ? CheckRowIndexes(table) : absl::OkStatus();
+        !checked.ok())
+      run_.Warn("the row indexes of " + name.ToString() +
+                " were not checked: " + MessageOf(checked));
+    return CheckErasure(table);
   }
 
   absl::Status CheckRowIndexes(const v1::Table& table) {
@@ -195,11 +177,6 @@ class Examination {
           TableOf(table.name()) + " cannot keep its skep.erase.within: " + problem,
           remedy);
     };
-    if (table.kind() == v1::TABLE_KIND_EXTERNAL) {
-      add("it is external", "make it transactional, or unset the property");
-      return absl::OkStatus();
-    }
-    if (ForbidsCleanup(properties)) add("it has NO_CLEANUP=true", "unset that");
     v1::ListDirectoriesRequest list;
     *list.mutable_table() = table.name();
     SKEP_ASSIGN_OR_RETURN(const auto listed, run_.Call(std::move(list)));
@@ -225,89 +202,6 @@ class Examination {
         add("its move has left a copy in " + location, "remove that copy");
     }
     return absl::OkStatus();
-  }
-
-  void CheckConfiguration() {
-    if (status_.reload_failed()) {
-      Add("configuration",
-          "the last reload was rejected, so older settings and tokens still apply",
-          "run `skepd --check-config`, correct the errors and reload skepd");
-    }
-    if (!status_.has_certificate_expiry_time()) return;
-    const Timestamp expiry = TimeOf(status_.certificate_expiry_time()).value_or(Timestamp());
-    if (expiry < now_ + std::chrono::days(14)) {
-      Add("certificate",
-          expiry > now_
-              ? "the server's certificate expires in " + FormatSpan(expiry - now_)
-              : "the server's certificate has expired, is unreadable or does not match its key",
-          "replace the files tls.cert_file and tls.key_file");
-    }
-  }
-
-  void CheckStore() {
-    if (status_.store_full()) {
-      Add("disk",
-          "disk full: rejecting new transactions; commits and aborts continue",
-          "free space on the filesystem of " + status_.store_path());
-    }
-    if (const std::string cause = status_.log_backlog_cause(); !cause.empty()) {
-      Add("store", "the store's tables cannot be written: " + cause, "see skepd's log");
-    }
-    const bool never = !TimeOf(status_.last_backup_time());
-    if (status_.table_count() > 0 && (never || Age(status_.last_backup_time()) > hours(48))) {
-      Add("backup",
-          never ? "the store has no backup"
-                : "the newest backup is " + FormatSpan(Age(status_.last_backup_time())) + " old",
-          "run `skepctl backup`, and enable skep-backup.timer");
-    }
-    const v1::Archive& archive = status_.archive();
-    if (const auto lag = SpanOf(archive.lag()); !archive.error().empty() || lag > minutes(1)) {
-      Add("archive",
-          fmt::format("the log's archive is {} behind, so a restore could lose changes{}{}",
-                      FormatSpan(lag),
-                      archive.error().empty() ? "" : ": ",
-                      archive.error()),
-          "make backup.directory reachable and free space there; the archive then catches up");
-    }
-  }
-
-  void CheckFailover(const v1::Failover& failover) {
-    if (!failover.database_risk().empty()) {
-      Add("postgresql",
-          "PostgreSQL is not safe for the store: " + failover.database_risk(),
-          "keep fsync on, and name the replicas in synchronous_standby_names");
-    }
-    if (failover.head_table_bytes() >= 1 << 20) {
-      const std::string& holder = failover.oldest_snapshot();
-      const std::string vacuum = "run `VACUUM FULL skep_head` in PostgreSQL";
-      Add("postgresql",
-          "the table skep_head has one row but takes " + FormatBytes(failover.head_table_bytes()) +
-              (holder.empty() ? "" : "; the oldest snapshot is held by " + Printable(holder)),
-          holder.empty() ? vacuum : "end that snapshot, and then " + vacuum);
-    }
-    if (std::ranges::none_of(failover.peers(), &v1::Failover::Peer::running)) {
-      Add("standby",
-          "no standby is running, so nobody takes over if " + failover.name() + " fails",
-          "start skepd with the same store.url on another host");
-    }
-    for (const v1::Failover::Peer& peer : failover.peers()) {
-      if (peer.running() &&
-          !std::ranges::equal(peer.warehouse_roots(), status_.warehouse_roots())) {
-        Add("standby",
-            fmt::format("the warehouse of {} is '{}', not '{}'",
-                        peer.name(),
-                        Joined(peer.warehouse_roots()),
-                        Joined(status_.warehouse_roots())),
-            "give all daemons the same warehouse.roots");
-      }
-      if (!peer.running() || peer.version() == status_.version()) continue;
-      Add("version",
-          fmt::format("skepd is {} and the standby {} is {}",
-                      status_.version(),
-                      peer.name(),
-                      peer.version()),
-          "finish the upgrade");
-    }
   }
 
   void CheckThisHost() {
@@ -338,108 +232,52 @@ class Examination {
     for (const v1::GetStatusResponse::Root& root : status_.roots()) {
       const RootMarker marker = wire::FromProto(root.marker());
       const absl::Status here = fs::CheckRootMarker(run_.io().fs, marker);
-      if (!root.problem().empty()) {
-        Add("warehouse", "on the server, " + root.problem(), "its tables are refused until then");
-      } else if (fs::IsUnrecognizedRoot(here)) {
+      if (!root.problem().empty()) continue;
+      if (fs::IsUnrecognizedRoot(here)) {
         Add("warehouse", MessageOf(here), "this host cannot write its tables until then");
       } else if (marker.id.empty()) {
         run_.Say("note: " + Printable(marker.root) +
                  " has no marker, so an older copy would be taken for it; skepd's log says why");
       }
     }
-    for (const std::string& name : status_.outside_tables()) {
-      Add("warehouse",
-          name + " is outside warehouse.roots, and is still read and written there",
-          "run `skepctl move warehouse OLD NEW` or `skepctl move table`, or add its root again");
-    }
-    if (const int64_t more = status_.outside_table_count() - status_.outside_tables_size())
-      Add("warehouse", fmt::format("{} more tables are outside warehouse.roots", more), "as above");
   }
 
-  bool IsInUnrecognizedRoot(const std::string& location) const {
-    return std::ranges::any_of(status_.roots(), [&](const v1::GetStatusResponse::Root& root) {
-      return !root.problem().empty() && fs::IsInside(root.marker().root(), location);
-    });
+  bool IsRefused(const v1::Table& table) const {
+    const auto& suspended = status_.suspended_tables();
+    return std::count(suspended.begin(), suspended.end(), TableOf(table.name())) > 0 ||
+           std::ranges::any_of(status_.roots(), [&](const v1::GetStatusResponse::Root& root) {
+             return !root.problem().empty() && fs::IsInside(root.marker().root(), table.location());
+           });
   }
 
-  absl::Status CheckFieldSpelling() {
-    if (status_.table_count() == 0) return absl::OkStatus();
+  absl::Status CheckFieldSpelling(const v1::Table& table) {
+    if (!HasStruct(table)) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
-    SKEP_ASSIGN_OR_RETURN(const auto tables, session->ListTables());
-    const auto has_struct = [](const client::ColumnSpec& column) {
-      return column.type.find("struct<") != std::string::npos;
-    };
-    for (const client::TableDescription& table : tables) {
-      if (std::ranges::none_of(table.columns, has_struct)) continue;
-      const std::string name = table.name.ToString();
-      const auto found = client::CheckSpelling(*session, run_.io().fs, table.name);
-      if (!found.ok()) {
-        run_.Warn("the struct fields of " + name +
-                  " were not checked: " + MessageOf(found.status()));
-      } else if (const std::optional<client::SpellingProblem>& problem = *found) {
-        Add("tables", name + ": " + problem->problem, problem->remedy);
-      }
+    const TableName name{table.name().database(), table.name().table()};
+    const auto found = client::CheckSpelling(*session, run_.io().fs, name);
+    if (!found.ok()) {
+      run_.Warn("the struct fields of " + name.ToString() +
+                " were not checked: " + MessageOf(found.status()));
+    } else if (const std::optional<client::SpellingProblem>& problem = *found) {
+      Add("tables", name.ToString() + ": " + problem->problem, problem->remedy);
     }
     return absl::OkStatus();
-  }
-
-  absl::Status CheckLocks() {
-    v1::ListLocksRequest request;
-    request.set_waiting_only(true);
-    SKEP_ASSIGN_OR_RETURN(const auto locks, run_.List(request, 100));
-    for (const auto& lock : locks.locks()) {
-      if (Age(lock.request_time()) <= minutes(10) || lock.component() > 1) continue;
-      Add("locks",
-          fmt::format(
-              "lock {} has waited for {}", lock.lock_id(), FormatSpan(Age(lock.request_time()))),
-          "skepctl explain lock " + std::to_string(lock.lock_id()));
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckCompactions() {
-    SKEP_ASSIGN_OR_RETURN(const auto reply, run_.List(v1::ListCompactionsRequest()));
-    std::map<std::string, const v1::Compaction*> latest;
-    for (const v1::Compaction& one : reply.compactions())  // by ascending id
-      latest[ObjectName({one.table().database(), one.table().table()}, one.partition())] = &one;
-    for (const auto& [resource, compaction] : latest) CheckCompaction(resource, *compaction);
-    return absl::OkStatus();
-  }
-
-  void CheckCompaction(const std::string& resource, const v1::Compaction& compaction) {
-    const v1::CompactionState state = compaction.state();
-    const std::string name =
-        "compaction " + std::to_string(compaction.compaction_id()) + " of " + resource;
-    const auto& duties = status_.duties();
-    const bool no_worker = duties.workers() == 0 && duties.active_workers() == 0;
-    if (state == v1::COMPACTION_STATE_FAILED || state == v1::COMPACTION_STATE_NOT_INITIATED) {
-      Add("compactions",
-          name + " failed: " + compaction.error_message(),
-          "skepctl explain compaction " + resource);
-    } else if (state == v1::COMPACTION_STATE_INITIATED &&
-               (no_worker || Age(compaction.enqueue_time()) > hours(1))) {
-      Add("compactions",
-          name + " is waiting for a worker",
-          "raise compactor.workers, or start `skepd worker` for its pool");
-    } else if (state == v1::COMPACTION_STATE_READY_FOR_CLEANING &&
-               Age(compaction.commit_time()) > hours(24)) {
-      Add("cleaner",
-          name + " has not been cleaned for over a day",
-          "skepctl explain cleaner " + TableOf(compaction.table()));
-    }
   }
 
   Run& run_;
+  FileAuditor auditor_{run_};
   const v1::GetStatusResponse status_;
   const Timestamp now_;  // the server's
   std::vector<Finding> findings_;
+  std::set<std::string> damaged_;  // tables whose files have findings of this look
 };
 
 }  // namespace
 
-absl::StatusOr<int> RunCommand(Run& run, const Doctor&) {
+absl::StatusOr<int> RunCommand(Run& run, const Doctor& options) {
   SKEP_ASSIGN_OR_RETURN(auto status, run.Call(v1::GetStatusRequest()));
-  SKEP_ASSIGN_OR_RETURN(const auto findings, Examination(run, std::move(status)).Findings());
+  SKEP_ASSIGN_OR_RETURN(const auto findings,
+                        Examination(run, std::move(status)).Findings(options.all));
   std::string text = findings.empty() ? "no problems found\n" : "";
   Json json = Json::array();
   for (const auto& [check, problem, remedy] : findings) {

@@ -24,6 +24,7 @@ struct Rpc;
 // NOLINTEND(bugprone-macro-parentheses)
 
 SKEP_RPC(AdminService, AcceptWarehouse);
+SKEP_RPC(AdminService, CheckHealth);
 SKEP_RPC(AdminService, CreateBackup);
 SKEP_RPC(AdminService, ExplainCleaner);
 SKEP_RPC(AdminService, ExplainCompaction);
@@ -49,6 +50,7 @@ SKEP_RPC(TableService, AcceptFiles);
 SKEP_RPC(TableService, AllocateWriteIds);
 SKEP_RPC(TableService, CheckFiles);
 SKEP_RPC(TableService, CommitReplicas);
+SKEP_RPC(TableService, NoteReplicaRound);
 SKEP_RPC(TableService, NoteReplication);
 SKEP_RPC(TableService, CreateDatabase);
 SKEP_RPC(TableService, CreateTable);

@@ -232,8 +232,9 @@ class ServerProcess {
   SystemClock clock_;
   const Timestamp start_time_ = clock_.Now();
   const std::unique_ptr<meta::StoreBackend> backend_ = BackendOf(settings_, start_time_);
-  monitor::HttpServer http_{
-      [this](monitor::Page page) { return InactivePage(page, kVersion, backend_->Failover()); }};
+  monitor::HttpServer http_{[this](const monitor::PageRequest& request) {
+    return InactivePage(request.page, kVersion, backend_->Failover());
+  }};
   Notifier notifier_;
   bool started_ = false;
   bool standing_by_ = false;

@@ -38,11 +38,12 @@ Scrubber::Scrubber(
            executor,
            clock,
            fs),
-      options_(options) {}
+      options_(std::move(options)) {}
 
 void Scrubber::Pass() {
   began_ = clock_.MonoNow();
   cutoff_ = {.intact = clock_.Now() - options_.interval, .damaged = Timestamp::max()};
+  progress_ = {options_.interval, options_.bytes_per_second};
   due_.clear();
   std::erase_if(retry_at_, [&](const auto& entry) { return entry.second <= began_; });
   Ask<std::vector<TableId>>(
@@ -60,6 +61,7 @@ void Scrubber::ListNextTable() {
   constexpr size_t kTablesPerCall = 16;
   if (stopping()) return Finish(absl::OkStatus());
   if (tables_.empty()) {
+    if (options_.on_progress) options_.on_progress(progress_);
     std::ranges::sort(due_, std::greater());
     return NextPartition();
   }
@@ -77,6 +79,9 @@ void Scrubber::ListNextTable() {
       [this](absl::StatusOr<std::vector<state::DuePartition>> due) {
         if (!due.ok()) return Finish(due.status());
         for (state::DuePartition& one : *due) {
+          progress_.due_bytes += one.bytes;
+          if (one.checked_at != Timestamp())
+            progress_.overdue = std::max(progress_.overdue, cutoff_.intact - one.checked_at);
           if (!retry_at_.contains({one.table, one.partition})) due_.push_back(std::move(one));
         }
         ListNextTable();

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "server/duties/duty.h"
+#include "server/duties/duty_status.h"
 #include "storage/table/record/file_verifier.h"
 
 namespace skep::duties {
@@ -27,6 +29,7 @@ class Scrubber final : public Duty {
   struct Options {
     std::chrono::milliseconds interval{std::chrono::hours(30 * 24)};
     int64_t bytes_per_second = 16 << 20;
+    std::function<void(const ScrubProgress&)> on_progress = nullptr;
   };
 
   // All must outlive the scrubber.
@@ -58,6 +61,7 @@ class Scrubber final : public Duty {
   // Of the running pass.
   MonoTime began_{};
   state::ScrubCutoff cutoff_;
+  ScrubProgress progress_;
   std::vector<TableId> tables_;           // yet to be listed
   std::vector<state::DuePartition> due_;  // the next one last
   TableRow table_;

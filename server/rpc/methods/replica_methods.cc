@@ -103,6 +103,20 @@ absl::Status CommitReplicas(const Dependencies& d,
   return state.CommitReplicas(txn, known.changes, context.now, context.unit);
 }
 
+absl::Status NoteReplicaRound(const v1::NoteReplicaRoundRequest& request,
+                              Context& context,
+                              v1::NoteReplicaRoundResponse*) {
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("age_ms", request.age_ms(), 0, INT32_MAX));
+  const Timestamp time = context.now.wall - std::chrono::milliseconds(request.age_ms());
+  for (const v1::TableName& given : request.tables()) {
+    const TableName name{given.database(), given.table()};
+    if (name.table.empty() ? context.state.FindDatabase(name.database).has_value()
+                           : context.state.FindTable(name) != nullptr)
+      context.state.NoteReplicaRound(request.source_store(), name, time, context.unit);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service) {
@@ -122,6 +136,8 @@ void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service)
           (*response->mutable_last_txn_ids())[run] = txn.value();
         return absl::OkStatus();
       }));
+  service.methods.push_back(MakeMethod<v1::NoteReplicaRoundRequest, v1::NoteReplicaRoundResponse>(
+      "/" + service.name + "/NoteReplicaRound", {}, NoteReplicaRound));
 }
 
 }  // namespace skep::rpc

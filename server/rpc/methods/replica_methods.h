@@ -4,7 +4,7 @@
 
 namespace skep::rpc {
 
-// CommitReplicas and NoteReplication of TableService.
+// CommitReplicas, NoteReplication and NoteReplicaRound of TableService.
 void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service);
 
 }  // namespace skep::rpc

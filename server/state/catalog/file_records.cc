@@ -79,10 +79,13 @@ std::vector<DuePartition> FileRecords::DuePartitions(TableId table,
   if (known == tables_.end()) return due;
   for (const auto& [partition, files] : known->second.files) {
     Timestamp oldest = Timestamp::max();
+    int64_t bytes = 0;
     for (const auto& [path, file] : files) {
-      if (IsDue(path, file, cutoff)) oldest = std::min(oldest, file.checked_at);
+      if (!IsDue(path, file, cutoff)) continue;
+      oldest = std::min(oldest, file.checked_at);
+      bytes += file.size;
     }
-    if (oldest != Timestamp::max()) due.push_back({oldest, table, partition});
+    if (oldest != Timestamp::max()) due.push_back({oldest, table, partition, bytes});
   }
   return due;
 }

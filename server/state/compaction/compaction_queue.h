@@ -23,6 +23,9 @@ class CompactionQueue {
   const std::map<CompactionId, CompactionRow>& rows() const { return rows_; }
   const std::set<CompactionId>& InState(CompactionState state) const;
   std::vector<CompactionRow> OfObject(TableId table, const std::string& partition) const;
+  bool IsNewestOfObject(const CompactionRow& row) const {
+    return *by_object_.at({row.table, row.partition}).rbegin() == row.id;
+  }
   std::vector<CompactionId> OfTable(TableId table) const;  // ascending by id
   // Those of the command's filter, ascending. `table`: the one that the command names, if it names
   // one. Looks at nothing that id, object, table, states (without any of these) or page rule out.

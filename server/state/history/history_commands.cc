@@ -152,6 +152,12 @@ PastFiles State::FilesSince(const TableRow& table,
               EncodeRecordedFiles(s.files.FilesOf(table.id, partition))};
 }
 
+std::vector<CommittedVersion> State::NewestVersions(TableId table, int64_t limit, Now now) const {
+  const VersionRange ended = VersionsEndedBy(table, Timestamp::max(), now);
+  const int64_t newest = ended.last + 1;
+  return impl_->history.VersionsFrom(table, std::max(ended.first, newest - limit + 1), SIZE_MAX);
+}
+
 TrashLimits State::ExpireHistory(TableId table, Now now, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const row = s.registry.Find(table);

@@ -28,4 +28,9 @@ struct ReplicaChange {
   bool outdates_snapshots = false;
 };
 
+struct ReplicaLag {
+  TableName name;
+  std::chrono::milliseconds lag{0};  // since the source is last known to have had the same rows
+};
+
 }  // namespace skep::state

@@ -7,7 +7,7 @@
 namespace skep::monitor {
 
 // A complete HTML document without scripts.
-std::string StatusPage(const Overview& overview);
+std::string StatusPage(const Overview& overview, const Inventory& inventory);
 std::string StandbyPage(const meta::FailoverStatus& failover);
 
 }  // namespace skep::monitor

@@ -1,0 +1,32 @@
+#pragma once
+
+// The parts that the pages share. There are no scripts.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/monitor/health.h"
+
+namespace skep::monitor {
+
+using Rows = std::vector<std::vector<std::string>>;
+
+std::string Escape(std::string_view text);
+std::string Document(const std::string& body);
+std::string Age(Timestamp now, Timestamp since);
+// To a table's page, with the partitions behind `after`.
+std::string TableLink(const std::string& table,
+                      std::string_view text,
+                      const std::string& after = "");
+
+// Escapes all cells. Those of a column named "Table" link to their table's page.
+std::string Section(std::string_view title,
+                    const std::vector<std::string>& columns,
+                    const Rows& rows);
+std::string FindingsSection(const std::vector<Finding>& findings);
+std::string CompactionsSection(std::string_view title,
+                               const std::vector<CompactionRow>& compactions,
+                               Timestamp now);
+
+}  // namespace skep::monitor

@@ -1,0 +1,151 @@
+#include "server/monitor/pages/status_page.h"
+
+#include <algorithm>
+#include <functional>
+
+#include <fmt/format.h>
+
+#include "server/monitor/pages/html.h"
+#include "storage/base/quantities.h"
+#include "storage/base/text.h"
+
+namespace skep::monitor {
+namespace {
+
+std::string Owner(const auto& lock) {
+  return (lock.txn.is_none() ? "lock " + lock.lock.ToString()
+                             : "transaction " + lock.txn.ToString()) +
+         " (" + lock.user + ")";
+}
+
+std::string Summary(const Overview& overview) {
+  const DaemonFacts& daemon = overview.daemon;
+  std::string html = fmt::format(
+      "<h2>Server</h2><p>Version {}, up for {}. Tables: {}. Open transactions: {}. Queued "
+      "compactions: {}. Last "
+      "backup: {}. <a href=\"metrics\">Metrics</a></p>\n",
+      Escape(daemon.version),
+      Age(overview.now, daemon.start_time),
+      overview.totals.tables,
+      overview.totals.open_txns,
+      overview.totals.queued,
+      daemon.archive.last_backup == Timestamp()
+          ? "never"
+          : Age(overview.now, daemon.archive.last_backup) + " ago");
+  if (daemon.failover) {
+    html += fmt::format("<p>{} is the active daemon. Standbys: {}.</p>\n",
+                        Escape(daemon.failover->name),
+                        daemon.failover->running_peers());
+  }
+  return html;
+}
+
+std::string Waits(const Overview& overview) {
+  Rows rows;
+  for (const auto& [lock, chain] : overview.waits) {
+    std::vector<std::string> steps;
+    steps.reserve(chain.size());
+    for (const state::Blocker& blocker : chain) {
+      steps.push_back(fmt::format("{} {} {} on {}",
+                                  Owner(blocker),
+                                  blocker.state == LockState::kWaiting ? "is queued for" : "holds",
+                                  LockKindName(blocker.kind),
+                                  blocker.resource.ToString()));
+    }
+    rows.push_back({lock.lock.ToString(),
+                    Owner(lock),
+                    fmt::format("{} on {}", LockKindName(lock.kind), lock.resource.ToString()),
+                    Age(overview.now, lock.request_time),
+                    JoinText(steps, " → ")});
+  }
+  return Section("Waiting locks", {"Lock", "Owner", "Wants", "Waiting", "Behind"}, rows);
+}
+
+std::string Transactions(const Overview& overview) {
+  Rows rows;
+  for (const state::TxnInfo& txn : overview.transactions) {
+    if (!txn.open) continue;
+    rows.push_back({txn.id.ToString(),
+                    Age(overview.now, txn.open->open_time),
+                    txn.open->user,
+                    txn.open->host,
+                    txn.open->agent,
+                    JoinText(txn.tables, ", ", &TableName::ToString)});
+  }
+  return Section(
+      "Oldest open transactions", {"Id", "Age", "User", "Host", "Agent", "Writes to"}, rows);
+}
+
+std::string Storage(const Overview& overview, const Inventory& inventory) {
+  Rows rows;
+  rows.reserve(overview.daemon.roots.size());
+  for (const auto& [root, problem, space] : overview.daemon.roots) {
+    rows.push_back({root,
+                    problem.ok() ? "in use" : "not recognized",
+                    space
+                        ? FormatBytes(space->free_bytes) + " of " + FormatBytes(space->total_bytes)
+                        : "unknown"});
+  }
+  const auto& scrub = overview.daemon.scrub;
+  return Section("Warehouse", {"Root", "State", "Free"}, rows) +
+         fmt::format("<p>Transactional tables: {}. Trash: {}, {}. Scrub: {}.</p>\n",
+                     FormatBytes(inventory.bytes),
+                     FormatBytes(inventory.trash_bytes),
+                     inventory.trash_limit ? "limited to " + FormatSize(*inventory.trash_limit)
+                                           : "without a limit",
+                     !scrub                  ? "off"
+                     : scrub->due_bytes == 0 ? "up to date"
+                                             : FormatBytes(scrub->due_bytes) + " to read");
+}
+
+std::string Replicas(std::vector<state::ReplicaLag> replicas) {
+  if (replicas.empty()) return "";
+  std::ranges::stable_sort(replicas, std::greater(), &state::ReplicaLag::lag);
+  Rows rows;
+  for (const auto& [name, lag] : replicas) {
+    if (rows.size() < Overview::kMaxRows) rows.push_back({name.ToString(), FormatSpan(lag)});
+  }
+  return Section("Replicas", {"Table", "Lag"}, rows);
+}
+
+std::string Tables(const Inventory& inventory) {
+  Rows partitions, tables;
+  partitions.reserve(inventory.partitions.size());
+  for (const auto& [table, partition, deltas] : inventory.partitions)
+    partitions.push_back({table.ToString(), partition, std::to_string(deltas)});
+  for (const auto& [table, trash_bytes] : inventory.tables) {
+    if (tables.size() == Overview::kMaxRows) break;
+    tables.push_back({table.name.ToString(),
+                      table.partition_levels > 0 ? std::to_string(table.partitions) : "",
+                      std::to_string(table.recorded.files),
+                      FormatBytes(table.recorded.bytes),
+                      FormatBytes(trash_bytes)});
+  }
+  return Section("Partitions with most deltas", {"Table", "Partition", "Deltas"}, partitions) +
+         Section("Largest tables", {"Table", "Partitions", "Files", "Size", "Trash"}, tables);
+}
+
+constexpr char kTableForm[] = R"(<form action="table"><label>Table
+<input name="name" placeholder="sales.orders" required></label> <button>Show</button></form>
+)";
+
+}  // namespace
+
+std::string StandbyPage(const meta::FailoverStatus& failover) {
+  const std::string alert =
+      "<p role=\"alert\">It cannot take over: " + Escape(failover.problem) + "</p>\n";
+  return Document(fmt::format("<p>{} is a standby. The lease was last taken by {}.</p>\n{}",
+                              Escape(failover.name),
+                              Escape(failover.holder),
+                              failover.problem.empty() ? "" : alert));
+}
+
+std::string StatusPage(const Overview& overview, const Inventory& inventory) {
+  return Document(
+      FindingsSection(CheckHealth(overview)) + Summary(overview) + kTableForm +
+      Storage(overview, inventory) + Waits(overview) + Transactions(overview) +
+      CompactionsSection("Unfinished and failed compactions", overview.compactions, overview.now) +
+      Replicas(overview.replicas) + Tables(inventory));
+}
+
+}  // namespace skep::monitor
