@@ -52,6 +52,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Move& options);
 absl::StatusOr<int> RunCommand(Run& run, const Erase& options);
 absl::StatusOr<int> RunCommand(Run& run, const Replicate& options);
 absl::StatusOr<int> RunCommand(Run& run, const Promote& options);
+absl::StatusOr<int> RunCommand(Run& run, const Failback& options);
 absl::StatusOr<int> RunCommand(Run& run, const DescribeObject& options);
 absl::StatusOr<int> RunCommand(Run& run, const ExplainTransaction& options);
 absl::StatusOr<int> RunCommand(Run& run, const ConvertConfig& options);

@@ -253,6 +253,7 @@ struct Replicate {
   Credentials credentials;  // for the target, where they differ
   std::string every;        // empty: once
 };
+struct Failback : Replicate {};
 struct Promote {
   std::vector<std::string> tables;
 };
@@ -371,6 +372,7 @@ using Command = std::variant<Status,
                              Erase,
                              Replicate,
                              Promote,
+                             Failback,
                              CreateToken,
                              DescribeObject,
                              ExplainTransaction,

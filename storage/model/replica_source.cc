@@ -23,6 +23,31 @@ std::optional<ReplicaSource> ReplicaSource::Parse(std::string_view text) {
   return ReplicaSource{static_cast<uint64_t>(numbers[0]), TableId(numbers[1]), TxnId(numbers[2])};
 }
 
+std::string Promotion::ToString() const {
+  std::string text = fmt::format("{} {}", source.ToString(), run);
+  for (const auto& [first, last] : received.intervals()) text += fmt::format(" {} {}", first, last);
+  return text;
+}
+
+std::optional<Promotion> Promotion::Parse(std::string_view text) {
+  const std::vector<std::string_view> words = SplitText(text, ' ');
+  if (words.empty() || words.size() % 2 != 0) return std::nullopt;
+  const std::optional<ReplicaSource> source = ReplicaSource::Parse(words[0]);
+  const std::optional<int64_t> run = ParseInt64(words[1]);
+  if (!source || !run) return std::nullopt;
+  Promotion promotion{*source, *run};
+  for (size_t i = 2; i < words.size(); i += 2) {
+    const std::optional<int64_t> first = ParseInt64(words[i]), last = ParseInt64(words[i + 1]);
+    if (!first || !last || *first < 1 || *last == INT64_MAX) return std::nullopt;
+    promotion.received.AddRange(*first, *last);
+  }
+  return promotion;
+}
+
+std::string ReplicaAttachmentKey(uint64_t store) {
+  return fmt::format("{}{:016x}", kReplicaAttachment, store);
+}
+
 std::string AdviceOnReplicas(const std::vector<std::string>& endpoints) {
   if (endpoints.empty()) return "";
   return "the replica at " + Printable(JoinText(endpoints, " or ")) +

@@ -17,6 +17,7 @@ inline constexpr char kReplicaProperty[] = "_meta.skep.replica";
 inline constexpr char kReplicaRunProperty[] = "_meta.skep.replica.run";
 // Begins the keys of the attachments in which a source notes where its replicas are.
 inline constexpr char kReplicaAttachment[] = "skep.replica.";
+inline constexpr char kPromotionAttachment[] = "skep.promotion";  // its value is a Promotion
 // A table that does not exist yet cannot be locked. So a replication locks a made-up database,
 // whose name is this and the real one's.
 inline constexpr char kReplicationLockPrefix[] = "_replication_of_";
@@ -33,6 +34,19 @@ struct ReplicaSource {
   static std::optional<ReplicaSource> Parse(std::string_view text);
   std::string ToString() const;  // "STORE/TABLE/TXN"
 };
+
+// What a table had of its source when it was promoted.
+struct Promotion {
+  ReplicaSource source;
+  int64_t run = 0;      // as kReplicaRunProperty, or 0
+  IdSet received = {};  // the write ids that had ended
+
+  static std::optional<Promotion> Parse(std::string_view text);
+  std::string ToString() const;  // "SOURCE RUN FIRST LAST FIRST LAST ..."
+};
+
+// The attachment in which a source notes its replica in this store.
+std::string ReplicaAttachmentKey(uint64_t store);
 
 // Names the replicas that may have what a damaged table has lost. Empty without any.
 std::string AdviceOnReplicas(const std::vector<std::string>& endpoints);

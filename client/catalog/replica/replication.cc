@@ -7,8 +7,6 @@
 #include <set>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "client/catalog/replica/replica_places.h"
 #include "client/catalog/replica/table_copy.h"
 #include "client/session/definitions.h"
@@ -58,6 +56,7 @@ class ReplicationRound {
 
   absl::StatusOr<std::vector<ReplicatedTable>> Run() {
     SKEP_RETURN_IF_ERROR(FindReplicas());
+    SKEP_RETURN_IF_ERROR(CheckNoFailback());
     SKEP_RETURN_IF_ERROR(CheckNames());
     SKEP_RETURN_IF_ERROR(CheckSourceHasNotGoneBack());
     SKEP_RETURN_IF_ERROR(Plan());
@@ -98,6 +97,19 @@ class ReplicationRound {
     return absl::OkStatus();
   }
 
+  // Until a failback ends, its tables are replicas of each other, and the target's may be newer.
+  absl::Status CheckNoFailback() const {
+    for (const TableInfo& table : snapshot().tables) {
+      const std::optional<ReplicaSource> of = SourceOfReplica(table);
+      if (options_.is_failback || !of || of->store != target_store_ ||
+          !replicas_.contains(table.id))
+        continue;
+      return CannotReplicate(table.name.ToString(),
+                             "its failback is unfinished; run that `skepctl failback` again");
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckNames() const {
     std::vector<std::string> taken;
     for (const TableInfo& table : targets_) {
@@ -107,7 +119,8 @@ class ReplicationRound {
     if (!taken.empty()) {
       return CannotReplicate(JoinText(taken, ", "),
                              "the target has a table of this name that is no replica of this "
-                             "source, or was promoted; rename or drop it there");
+                             "source, or was promoted; rename it there, or to go back after a "
+                             "promotion, use `skepctl failback`");
     }
     for (const TableName& name : options_.tables.names) {
       const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
@@ -132,7 +145,8 @@ class ReplicationRound {
     for (const TableInfo& table : targets_) {
       const std::optional<ReplicaSource> of = SourceOfReplica(table);
       if (!of || !IsOwn(table)) continue;
-      (snapshot().HasLost(table, of->txn) ? ahead : tables[of->txn])
+      const auto run = ParseInt64(PropertyIgnoreCase(table.properties, kReplicaRunProperty));
+      (snapshot().HasLost(run.value_or(0), of->txn) ? ahead : tables[of->txn])
           .push_back(table.name.ToString());
     }
     for (const auto& [txn, names] : tables) {
@@ -198,7 +212,7 @@ class ReplicationRound {
 
   // So that an erasure at the source can name the replica.
   absl::Status NoteReplicaAtSource(const TableName& name) {
-    const std::string key = fmt::format("{}{:016x}", kReplicaAttachment, target_store_);
+    const std::string key = ReplicaAttachmentKey(target_store_);
     return Annotate(SetAttachment(source(), name, key, target().impl().options().endpoint),
                     "at the source");
   }
@@ -234,7 +248,10 @@ class ReplicationRound {
     }
     // These keep the tables from being dropped or moved.
     SKEP_RETURN_IF_ERROR(LockTables(context_.txn, changing, LockMode::kExclWrite, options_.lock));
-    for (TableCopy& copy : copies_) SKEP_RETURN_IF_ERROR(copy.Fill());
+    for (TableCopy& copy : copies_) {
+      const auto similar = options_.similar.find(copy.source().id);
+      SKEP_RETURN_IF_ERROR(copy.Fill(similar == options_.similar.end() ? "" : similar->second));
+    }
     // Only now is it certain that no file was cleaned while it was being listed or read.
     SKEP_RETURN_IF_ERROR(snapshot().txn->core()->CheckLease());
     return snapshot().txn->Commit();

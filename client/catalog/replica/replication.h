@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ struct ReplicationOptions {
   LockOptions lock = {};
   fs::Poll poll;  // is called on any thread; its error ends the work
   std::function<void(const std::string&)> on_wait;
+  bool is_failback = false;
+  // By the source's id: a table directory at the target whose files are used where they are equal.
+  std::map<TableId, std::string> similar = {};
 };
 
 struct ReplicatedTable {

@@ -62,10 +62,9 @@ absl::Status NoteRun(Session& session, SourceSnapshot& snapshot) {
 
 }  // namespace
 
-bool SourceSnapshot::HasLost(const TableRow& replica, TxnId shown) const {
-  const auto own_run = ParseInt64(PropertyIgnoreCase(replica.properties, kReplicaRunProperty));
-  if (!own_run || run == 0) return false;
-  const auto last = last_txns.find(*own_run);
+bool SourceSnapshot::HasLost(int64_t its_run, TxnId shown) const {
+  if (its_run == 0 || run == 0) return false;
+  const auto last = last_txns.find(its_run);
   return last == last_txns.end() || last->second < shown;
 }
 

@@ -21,9 +21,9 @@ struct SourceSnapshot {
   // What a replica takes over of the table, which is one of `tables`. Both sides compare equal if
   // the replica is up to date.
   TableRow Definition(const TableRow& table) const;
-  // Whether the source has been put back to a state before the one that `replica` shows as of the
-  // transaction `shown`. A replica without a run gives false.
-  bool HasLost(const TableRow& replica, TxnId shown) const;
+  // Whether the source has been put back to a state before the transaction `shown` of `its_run`.
+  // A run of 0 is unknown, and gives false.
+  bool HasLost(int64_t its_run, TxnId shown) const;
 
   uint64_t store = 0;
   std::unique_ptr<Transaction> txn = nullptr;

@@ -1,5 +1,8 @@
 #include "client/catalog/replica/staging_area.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
@@ -10,6 +13,7 @@
 
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
@@ -95,6 +99,39 @@ absl::Status CopyPrefix(fs::FileSystem& fs,
   return renames ? fs.RenameNoReplace(unfinished, to) : absl::OkStatus();
 }
 
+// The bases and deltas of a partition and of its trash, by NameWithoutVisibility. The empty name
+// has the partition itself.
+std::map<std::string, std::string> FindLenders(fs::FileSystem& fs, const std::string& dir) {
+  std::vector<std::string> places = {dir};
+  for (const auto& batch : compact::ListTrash(fs, dir).value_or(std::vector<compact::TrashBatch>()))
+    places.push_back(batch.PathIn(dir));
+  std::map<std::string, std::string> lenders = {{"", dir}};
+  for (const std::string& place : places) {
+    for (const fs::DirEntry& entry : fs.List(place).value_or(std::vector<fs::DirEntry>())) {
+      if (const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt))
+        lenders.emplace(NameWithoutVisibility(*name), fs::JoinPath(place, entry.name));
+    }
+  }
+  return lenders;
+}
+
+// Shares the file's blocks if the storage can.
+absl::Status CloneFile(fs::FileSystem& fs,
+                       const std::string& from,
+                       const std::string& to,
+                       int64_t size,
+                       bool may_grow,
+                       const fs::Poll& poll) {
+  SKEP_RETURN_IF_ERROR(poll());
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(from));
+  if (file->size() != size || fs.Stat(to).ok()) return absl::OkStatus();
+  if (fs::IsObjectStore(to)) return fs.CopyObject(from, to);
+  if (!may_grow && !fs::IsUri(to) &&
+      ::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) == 0)
+    return absl::OkStatus();
+  return CopyPrefix(fs, *file, to, size, std::nullopt, poll);
+}
+
 }  // namespace
 
 StagingArea::StagingArea(fs::FileSystem& fs, std::string location, fs::Poll poll)
@@ -166,6 +203,27 @@ absl::Status StagingArea::Prepare(const std::string& from,
   return absl::OkStatus();
 }
 
+// CopyUnlessThere compares what this stages with the source, and copies whatever is missing.
+void StagingArea::Borrow(const std::string& similar, const PartitionPlan& plan) {
+  const auto lenders = FindLenders(fs_, PartitionDirectory(similar, plan.partition));
+  for (const PlannedDirectory& planned : plan.directories) {
+    const auto name = acid::ParseDirName(planned.name).value_or(std::nullopt);
+    const auto lender = lenders.find(name ? NameWithoutVisibility(*name) : "");
+    if (lender == lenders.end()) continue;
+    const std::string staged = StagedPath(plan.partition, planned.name);
+    const bool may_grow = name && acid::IsStreamingDelta(*name);
+    for (const auto& [path, size] : planned.files) {
+      CloneFile(fs_,
+                fs::JoinPath(lender->second, path),
+                fs::JoinPath(staged, path),
+                size,
+                may_grow,
+                poll_)
+          .IgnoreError();
+    }
+  }
+}
+
 // A stream's file is whole at its flushed length, so only `size` bytes are copied.
 absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
                                                   const std::string& to,
@@ -193,6 +251,7 @@ absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
 }
 
 absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_location,
+                                                      const std::string& similar,
                                                       const std::vector<PartitionPlan>& plans) {
   struct Copy {
     const PartitionPlan* plan;
@@ -211,6 +270,11 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_
     return Prepare(PartitionDirectory(source_location, plan.partition), plan, *dirs[i].dir);
   };
   SKEP_RETURN_IF_ERROR(table::ForEachIndex(dirs.size(), prepare, kFewCopies));
+  const auto borrow = [&](size_t i) {
+    Borrow(similar, plans[i]);
+    return poll_();
+  };
+  if (!similar.empty()) SKEP_RETURN_IF_ERROR(table::ForEachIndex(plans.size(), borrow, kFewCopies));
   std::atomic<int64_t> copied_files = 0, copied_bytes = 0;
   const auto copy = [&](size_t i) -> absl::Status {
     const auto& [plan, dir, file] = files[i];

@@ -38,8 +38,10 @@ class StagingArea {
   bool is_claimed() const { return !claim_.empty(); }
   // Takes back `name`, a base, delta or original file that was installed but never committed.
   absl::Status Withdraw(const std::string& partition, const std::string& name);
-  // Returns what it had to copy. Errors: kCorruptFile if a file differs from its checksum.
+  // Takes equal files from the table in `similar`, unless that is empty. Returns what it had to
+  // copy from the source. Errors: kCorruptFile if a file differs from its checksum.
   absl::StatusOr<Totals> Fill(const std::string& source_location,
+                              const std::string& similar,
                               const std::vector<PartitionPlan>& plans);
   // Moves the copies to their names, durably, and removes all else but the claim.
   absl::Status Install(const std::vector<PartitionPlan>& plans);
@@ -51,6 +53,7 @@ class StagingArea {
   absl::Status Prepare(const std::string& from,
                        const PartitionPlan& plan,
                        const PlannedDirectory& planned);
+  void Borrow(const std::string& similar, const PartitionPlan& plan);
   absl::StatusOr<bool> CopyUnlessThere(const std::string& from,
                                        const std::string& to,
                                        int64_t size,

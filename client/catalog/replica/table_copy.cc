@@ -126,7 +126,7 @@ bool TableCopy::excludes_readers() const {
          (table.trino_readers && std::ranges::any_of(plans_, has_output));
 }
 
-absl::Status TableCopy::Fill() {
+absl::Status TableCopy::Fill(const std::string& similar) {
   if (plans_.empty() && !was_interrupted_ && (replica_ || !IsTransactional(source_.kind)))
     return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(staging_.Claim(replica_source()));
@@ -144,7 +144,8 @@ absl::Status TableCopy::Fill() {
                                             was_interrupted_ ? nullptr : &changing,
                                             std::bind_front(&StagingArea::Withdraw, &staging_)));
   }
-  SKEP_ASSIGN_OR_RETURN(const StagingArea::Totals copied, staging_.Fill(source_.location, plans_));
+  SKEP_ASSIGN_OR_RETURN(const StagingArea::Totals copied,
+                        staging_.Fill(source_.location, similar, plans_));
   report_.copied_files = copied.files;
   report_.copied_bytes = copied.bytes;
   return absl::OkStatus();

@@ -47,7 +47,8 @@ class TableCopy {
   bool excludes_readers() const;
   const ReplicatedTable& report() const { return report_; }
 
-  absl::Status Fill();
+  // `similar` is as in ReplicationOptions, or empty.
+  absl::Status Fill(const std::string& similar);
   absl::Status Install();
   absl::StatusOr<v1::ReplicaChange> Change() const;
   void Release(fs::FileSystem& unfenced) const;

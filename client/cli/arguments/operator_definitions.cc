@@ -74,6 +74,21 @@ void DefineSpaceCommands(CLI::App& app, const Choose& choose) {
       });
 }
 
+void AddTablesAndTarget(CLI::App& command, Replicate& options, const char* target) {
+  command.add_option("tables", options.tables, "DB.TABLE or DB.*")->required();
+  command.add_option("--to", options.target, target)->type_name("ENDPOINT")->required();
+  for (const auto& [flag, file] : {std::pair("tls-ca", &Credentials::tls_ca),
+                                   std::pair("tls-cert", &Credentials::tls_cert),
+                                   std::pair("tls-key", &Credentials::tls_key),
+                                   std::pair("token-file", &Credentials::token_file)}) {
+    command
+        .add_option(std::string("--to-") + flag,
+                    options.credentials.*file,
+                    std::string("for that server, in place of --") + flag)
+        ->type_name("FILE");
+  }
+}
+
 void DefineReplicaCommands(CLI::App& app, const Choose& choose) {
   Add<Replicate>(
       app,
@@ -83,23 +98,19 @@ void DefineReplicaCommands(CLI::App& app, const Choose& choose) {
       "copies only what is new, and needs access to both warehouses.\n\nExample:\n"
       "  skepctl replicate 'sales.*' --to standby:7083 --every 1m\n",
       [](CLI::App& command, auto& draft) {
-        Replicate& options = draft.options;
-        command.add_option("tables", options.tables, "DB.TABLE or DB.*")->required();
-        command.add_option("--to", options.target, "the server that keeps the replicas")
-            ->type_name("ENDPOINT")
-            ->required();
-        command.add_option("--every", options.every, "repeat until Ctrl-C, such as 1m")
+        AddTablesAndTarget(command, draft.options, "the server that keeps the replicas");
+        command.add_option("--every", draft.options.every, "repeat until Ctrl-C, such as 1m")
             ->type_name("TIME");
-        for (const auto& [flag, file] : {std::pair("tls-ca", &Credentials::tls_ca),
-                                         std::pair("tls-cert", &Credentials::tls_cert),
-                                         std::pair("tls-key", &Credentials::tls_key),
-                                         std::pair("token-file", &Credentials::token_file)}) {
-          command
-              .add_option(std::string("--to-") + flag,
-                          options.credentials.*file,
-                          std::string("for that server, in place of --") + flag)
-              ->type_name("FILE");
-        }
+      });
+  Add<Failback>(
+      app,
+      choose,
+      "failback",
+      "Hands promoted tables back to their first site, and makes them its replicas again. That "
+      "site's present tables are kept under other names. Run it again to resume.\n\nExample:\n  "
+      "skepctl failback 'sales.*' --endpoint standby:7083 --to main:7083\n",
+      [](CLI::App& command, auto& draft) {
+        AddTablesAndTarget(command, draft.options, "the first site");
       });
   Add<Promote>(app,
                choose,

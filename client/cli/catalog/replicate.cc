@@ -1,4 +1,4 @@
-// `replicate` and `promote`.
+// `replicate`, `promote` and `failback`.
 
 #include <chrono>
 #include <map>
@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/replica/failback.h"
 #include "client/catalog/replica/replication.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
@@ -110,6 +111,46 @@ bool MayPassInReplication(const absl::Status& error) {
          ReasonOf(error) == ErrorReason::kOutcomeUnknown;
 }
 
+absl::StatusOr<std::unique_ptr<client::Session>> ConnectToTarget(Run& run,
+                                                                 client::Session& source,
+                                                                 const Replicate& options) {
+  client::SessionOptions to = source.impl().options();
+  to.endpoint = options.target;
+  for (const auto file : {&Credentials::tls_ca,
+                          &Credentials::tls_cert,
+                          &Credentials::tls_key,
+                          &Credentials::token_file}) {
+    if (!(options.credentials.*file).empty()) to.credentials.*file = options.credentials.*file;
+  }
+  return run.io().connect(to);
+}
+
+void WarnOfHolds(Run& run, client::TableInfo& promoted) {
+  for (const std::string& note : HoldDeletingProperties(promoted.name, promoted.properties))
+    run.Warn(promoted.name.ToString() + ": " + note);
+}
+
+// Adds the tables that a failback keeps aside to `reply`, and returns a line for each.
+std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
+  std::string text;
+  reply["keptAside"] = Json::array();
+  for (const auto& [table, aside, own] : plan.former) {
+    Json& entry = reply["keptAside"].emplace_back(
+        Json{{"table", aside.ToString()}, {"ownWriteIds", nullptr}});
+    std::string what = table.view ? "a view" : "it may have writes that only the first site has";
+    if (own && !table.view) {
+      const std::string ids = JoinText(own->intervals(), ",", [](const IdSet::Interval& range) {
+        return range.first == range.last ? std::to_string(range.first)
+                                         : fmt::format("{}-{}", range.first, range.last);
+      });
+      entry["ownWriteIds"] = ids;
+      what = ids.empty() ? "all its writes were replicated" : "only it has the write ids " + ids;
+    }
+    text += fmt::format("aside       {}: {}\n", aside.ToString(), what);
+  }
+  return text;
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
@@ -119,15 +160,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
     SKEP_ASSIGN_OR_RETURN(interval, SpanOption(options.every, "--every"));
   }
   SKEP_ASSIGN_OR_RETURN(client::Session* const source, run.streaming_session());
-  client::SessionOptions to = source->impl().options();
-  to.endpoint = options.target;
-  for (const auto file : {&Credentials::tls_ca,
-                          &Credentials::tls_cert,
-                          &Credentials::tls_key,
-                          &Credentials::token_file}) {
-    if (!(options.credentials.*file).empty()) to.credentials.*file = options.credentials.*file;
-  }
-  SKEP_ASSIGN_OR_RETURN(const auto target, run.io().connect(to));
+  SKEP_ASSIGN_OR_RETURN(const auto target, ConnectToTarget(run, *source, options));
   bool first = true;
   const auto once = [&]() -> absl::Status {
     SKEP_ASSIGN_OR_RETURN(const auto tables,
@@ -149,7 +182,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   if (!promotion.dry_run) {
     SKEP_ASSIGN_OR_RETURN(const Answer answer,
                           Confirm(run,
-                                  fmt::format("Promote {}? They cannot become replicas again.",
+                                  fmt::format("Promote {}? They stop following their source.",
                                               Printable(JoinText(options.tables, ", ")))));
     if (answer == Answer::kNo) {
       run.Say("nothing was promoted");
@@ -161,14 +194,53 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   std::string text;
   for (client::TableInfo& table : promoted) {
     const TableName& name = table.name;
-    for (const std::string& note : HoldDeletingProperties(name, table.properties))
-      run.Warn(name.ToString() + ": " + note);
+    WarnOfHolds(run, table);
     tables.push_back(name.ToString());
     text +=
         fmt::format("{} {}\n", promotion.dry_run ? "would promote" : "promoted", name.ToString());
   }
   SKEP_RETURN_IF_ERROR(
       PrintReply(run, Json{{"tables", tables}, {"dryRun", promotion.dry_run}}, text));
+  return kDone;
+}
+
+absl::StatusOr<int> RunCommand(Run& run, const Failback& options) {
+  SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
+  SKEP_ASSIGN_OR_RETURN(client::Session* const second, run.streaming_session());
+  SKEP_ASSIGN_OR_RETURN(const auto first, ConnectToTarget(run, *second, options));
+  SKEP_ASSIGN_OR_RETURN(const auto plan, client::PlanFailback(*second, *first, replication.tables));
+  Json reply = {{"dryRun", replication.dry_run}};
+  std::string text = DescribeFormer(plan, reply);
+  if (!replication.dry_run) {
+    if (!run.global().yes) run.io().err << text;
+    SKEP_ASSIGN_OR_RETURN(const Answer answer,
+                          Confirm(run,
+                                  fmt::format("Hand {} back to {}? They become read-only on {}.",
+                                              Printable(JoinText(options.tables, ", ")),
+                                              options.target,
+                                              run.endpoint())));
+    if (answer == Answer::kNo) {
+      run.Say("nothing was changed");
+      return kFailed;
+    }
+    auto result = client::FailBack(*second, *first, run.io().fs, plan, replication);
+    SKEP_RETURN_IF_ERROR(
+        Annotate(result.status(), "the failback is unfinished, and resumes if run again"));
+    text = DescribeFormer(result->plan, reply);
+    for (client::TableInfo& table : result->tables) {
+      WarnOfHolds(run, table);
+      reply["tables"].push_back(table.name.ToString());
+      text += "handed back " + table.name.ToString() + "\n";
+    }
+    reply.update({{"copiedFiles", result->copied_files}, {"copiedBytes", result->copied_bytes}});
+    text += fmt::format("copied      {} with {}\n",
+                        Counted(result->copied_files, "file"),
+                        FormatBytes(result->copied_bytes));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
+  run.Say(replication.dry_run ? "a dry run changes nothing"
+                              : "point the writers at " + options.target +
+                                    ", and start `skepctl replicate` from there again");
   return kDone;
 }
 

@@ -62,10 +62,18 @@ struct PendingReplicas {
     ReplicaChange& change = changes.emplace_back();
     change.table = TableId(from.table_id());
     if (from.kind() == v1::ReplicaChange::KIND_UPDATE) return ReadReplicaUpdate(d, from, change);
-    const bool drops = from.kind() == v1::ReplicaChange::KIND_DROP;
-    if (!drops && from.kind() != v1::ReplicaChange::KIND_PROMOTE)
+    if (from.kind() == v1::ReplicaChange::KIND_DEMOTE) {
+      const std::optional<ReplicaSource> source = ReplicaSource::Parse(from.source());
+      if (!source) return wire::BadField("changes.source", "is not STORE/TABLE/TXN");
+      change.kind = ReplicaChange::Kind::kDemote;
+      change.source = *source;
+    } else if (from.kind() == v1::ReplicaChange::KIND_DROP) {
+      change.kind = ReplicaChange::Kind::kDrop;
+    } else if (from.kind() == v1::ReplicaChange::KIND_PROMOTE) {
+      change.kind = ReplicaChange::Kind::kPromote;
+    } else {
       return wire::BadField("changes.kind", "missing, unknown or out of place");
-    change.kind = drops ? ReplicaChange::Kind::kDrop : ReplicaChange::Kind::kPromote;
+    }
     return wire::CheckId("changes.table_id", from.table_id());
   }
 };

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/model/replica_source.h"
 #include "storage/model/rows.h"
 #include "storage/model/snapshot.h"
 
@@ -10,7 +11,7 @@ namespace skep::state {
 
 // As ReplicaChange in proto/skep/v1/replica.proto describes it.
 struct ReplicaChange {
-  enum class Kind { kUpdate, kDrop, kPromote };
+  enum class Kind { kUpdate, kDrop, kPromote, kDemote };
   struct Partition {
     std::string name;
     FileSizes files = {};
@@ -26,6 +27,7 @@ struct ReplicaChange {
   Attachments attachments = {};
   std::vector<Partition> partitions = {};
   bool outdates_snapshots = false;
+  ReplicaSource source = {};
 };
 
 struct ReplicaLag {

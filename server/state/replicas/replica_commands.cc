@@ -31,14 +31,17 @@ absl::Status ReplicaHasChanged(TxnId txn, const std::string& table) {
       {{"txnId", txn.ToString()}, {"table", table}, {"partition", ""}});
 }
 
-absl::Status CheckIdsGoOn(const State::Impl& s, const TableRow& table, const ValidIds& source) {
+IdSet EndedWriteIds(const State::Impl& s, const TableRow& table) {
   IdSet ended;
   ended.AddRange(1, table.next_write_id.value() - 1);
   IdSet open;
   for (const WriteIdRow& row : s.write_ids.OpenOf(table.id)) open.Add(row.write_id.value());
-  ended = ended.Without(open);
+  return ended.Without(open);
+}
+
+absl::Status CheckIdsGoOn(const State::Impl& s, const TableRow& table, const ValidIds& source) {
   if (source.high >= table.next_write_id.value() - 1 &&
-      ended.Intersect(IdSet::Of(source.open)).empty())
+      EndedWriteIds(s, table).Intersect(IdSet::Of(source.open)).empty())
     return absl::OkStatus();
   return TableMayNot(table.name,
                      "update the replica",
@@ -64,14 +67,27 @@ class ReplicaChecker {
  private:
   absl::Status CheckExisting(const ReplicaChange& change) {
     const TableRow* const table = s_.registry.Find(change.table);
-    if (table == nullptr || !IsReplica(*table))
+    if (table == nullptr || IsReplica(*table) == (change.kind == ChangeKind::kDemote))
       return ReplicaHasChanged(txn_.id, "with id " + change.table.ToString());
     if (!tables_.insert(table->id).second) return InvalidField("changes", "a table is named twice");
+    if (change.kind == ChangeKind::kDemote) return CheckDemotion(*table);
     const std::set<Write> writes = {{table->id, "", WriteOp::kUpdate}};
     if (DecideCommit(writes, s_.marks, txn_.snapshot_seq))
       return ReplicaHasChanged(txn_.id, table->name.ToString());
     if (change.kind != ChangeKind::kPromote) vacated_.insert(table->name);
     return s_.CheckNotSuspended(table->id);
+  }
+
+  absl::Status CheckDemotion(const TableRow& table) const {
+    const auto refuse = [&](const char* why) {
+      return TableMayNot(table.name, "make a replica of", why);
+    };
+    if (table.kind == TableKind::kExternal) return refuse("it is external");
+    if (!s_.HoldsTable(txn_.id, {}, table.name, LockKind::kExclusive))
+      return refuse("the transaction does not hold EXCLUSIVE on it");
+    if (!s_.write_ids.OpenOf(table.id).empty())
+      return refuse("a transaction is writing to it; stop its writers, and try again");
+    return s_.CheckNotSuspended(table.id);
   }
 
   absl::Status CheckUpdate(const ReplicaChange& change) {
@@ -129,6 +145,7 @@ class ReplicaCommit {
     for (const ReplicaChange& change : changes) {
       if (change.kind == ChangeKind::kDrop) Drop(change.table);
       if (change.kind == ChangeKind::kPromote) Promote(change.table);
+      if (change.kind == ChangeKind::kDemote) Demote(change.table, change.source);
       if (change.kind == ChangeKind::kUpdate && !change.table.is_none()) BeginAlteration(change);
     }
     std::vector<TableId> updated;
@@ -148,10 +165,29 @@ class ReplicaCommit {
     if (has_files) s_.SchedulePurge(id, /*trash=*/true, unit_);
   }
 
+  void Demote(TableId id, const ReplicaSource& source) {
+    for (const CompactionId compaction : s_.queue.OfTable(id)) {
+      if (s_.queue.Find(compaction)->state == CompactionState::kInitiated)
+        s_.queue.Erase(compaction, unit_);
+    }
+    TableRow row = *s_.registry.Find(id);
+    // The purger cannot have a replica's partitions compacted.
+    for (const auto& [partition, seq] : s_.registry.DroppedPartitions(id))
+      Clean(id, partition, WriteId(row.next_write_id.value() - 1));
+    row.properties[kReplicaProperty] = source.ToString();
+    if (row.view) row.view->built_from.clear();
+    s_.ReplaceTable(std::move(row), now_, unit_);
+    s_.attachments.Apply(id, {{"", ReplicaAttachmentKey(source.store), ""}}, unit_);
+  }
+
   void Promote(TableId id) {
+    TableRow row = *s_.registry.Find(id);
+    const Promotion promotion{SourceOfReplica(row).value_or(ReplicaSource()),
+                              ParseInt64(row.properties[kReplicaRunProperty]).value_or(0),
+                              EndedWriteIds(s_, row)};
+    s_.attachments.Apply(id, {{"", kPromotionAttachment, promotion.ToString()}}, unit_);
     for (const WriteIdRow& open : s_.write_ids.OpenOf(id))
       s_.write_ids.Resolve(id, open.write_id, WriteIds::Outcome::kAborted, unit_);
-    TableRow row = *s_.registry.Find(id);
     row.properties.erase(kReplicaProperty);
     row.properties.erase(kReplicaRunProperty);
     HoldDeletingProperties(row.name, row.properties);
@@ -226,14 +262,17 @@ class ReplicaCommit {
       s_.registry.DropPartition(id, partition.name, unit_);
       s_.attachments.EraseAll(id, partition.name, unit_);
     }
-    if (partition.replaced_up_to.is_none()) return;
-    // The cleaner takes it from here, as after any compaction.
+    if (!partition.replaced_up_to.is_none()) Clean(id, partition.name, partition.replaced_up_to);
+  }
+
+  // The cleaner takes it from here, as after any compaction.
+  void Clean(TableId id, const std::string& partition, WriteId replaced_up_to) {
     CompactionRow row =
-        s_.NewRow(*s_.registry.Find(id), partition.name, {.initiator = "replication"}, now_);
+        s_.NewRow(*s_.registry.Find(id), partition, {.initiator = "replication"}, now_);
     row.state = CompactionState::kReadyForCleaning;
     row.reason = "its directories were replaced at the source";
     row.txn = txn_.id;
-    row.highest_write_id = partition.replaced_up_to;
+    row.highest_write_id = replaced_up_to;
     row.published_seq = unit_.seq();
     row.start_time = row.commit_time = now_.wall;
     s_.queue.Save(std::move(row), unit_);
