@@ -1,4 +1,5 @@
 # Prometheus alerting rules. The scrape job must be named skepd.
+# skep_health_findings counts what `skepctl doctor` prints, so the daemon has those thresholds.
 groups:
   - name: skep
     rules:
@@ -10,7 +11,7 @@ groups:
           summary: "skepd is not answering scrapes"
           action: "systemctl status skepd"
       - alert: SkepDiskFull
-        expr: skep_store_full == 1
+        expr: sum without (check) (skep_health_findings{check="store_full"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "Disk full: rejecting new transactions"
@@ -22,7 +23,7 @@ groups:
           summary: "Writes to the store are failing"
           action: "journalctl -u skepd"
       - alert: SkepFilesDamaged
-        expr: skep_damaged_partitions > 0
+        expr: sum without (check) (skep_health_findings{check="damaged_files"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "Table files are missing, changed or unexpected"
@@ -34,13 +35,13 @@ groups:
           summary: "A warehouse root is not mounted, or is another disk or an older copy"
           action: "skepctl doctor"
       - alert: SkepTablesOutsideRoots
-        expr: skep_tables_outside_roots > 0
+        expr: sum without (check) (skep_health_findings{check="outside_roots"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "Transactional tables are written outside warehouse.roots"
           action: "skepctl doctor"
       - alert: SkepTransactionOpenTooLong
-        expr: skep_txn_oldest_open_age_seconds > 3600
+        expr: sum without (check) (skep_health_findings{check="long_transaction"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "A transaction has been open for over an hour"
@@ -52,7 +53,7 @@ groups:
           summary: "Clients are losing their leases"
           action: "Search the log for txn.lease_expired"
       - alert: SkepLockWaitTooLong
-        expr: skep_lock_oldest_wait_seconds > 600
+        expr: sum without (check) (skep_health_findings{check="long_lock_wait"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "A lock has been waiting for over ten minutes"
@@ -70,8 +71,8 @@ groups:
           summary: "A compaction has waited over an hour for a worker"
           action: "skepctl show compactions"
       - alert: SkepCleanerBlocked
-        expr: skep_compaction_oldest_age_seconds{state="ready_for_cleaning"} > 86400
-        labels: {severity: warning}
+        expr: sum without (check) (skep_health_findings{check="blocked_cleaner"}) > 0
+        labels: {severity: warning, state: ready_for_cleaning}
         annotations:
           summary: "Replaced files have not been cleaned for over a day"
           action: "skepctl explain cleaner"
@@ -83,35 +84,35 @@ groups:
           summary: "A partition has over 200 delta directories"
           action: "skepctl explain compaction DB.TABLE"
       - alert: SkepBackupTooOld
-        expr: time() - skep_backup_last_success_timestamp_seconds > 172800
+        expr: sum without (check) (skep_health_findings{check="old_backup"}) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "The store has no backup from the last two days"
           action: "skepctl backup"
       - alert: SkepArchiveLagging
-        expr: skep_archive_lag_seconds > 60
+        expr: sum without (check) (skep_health_findings{check="archive_lag"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The log's archive is behind, so a restore could lose changes"
           action: "skepctl doctor"
       - alert: SkepRestoreUnreviewed
-        expr: skep_restore_unreviewed == 1
+        expr: sum without (check) (skep_health_findings{check="unreviewed_restore"}) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "Compaction and cleaning are off after a restore"
           action: "skepctl doctor"
       - alert: SkepCertificateExpiring
-        expr: skep_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: sum without (check) (skep_health_findings{check="expiring_certificate"}) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "The TLS certificate expires within two weeks, or cannot be read"
           action: "replace tls.cert_file and tls.key_file"
       - alert: SkepReloadFailed
-        expr: skep_config_reload_failed == 1
+        expr: sum without (check) (skep_health_findings{check="failed_reload"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "A reload was rejected; the previous settings and tokens still apply"
@@ -124,7 +125,7 @@ groups:
           summary: "All daemons are standbys"
           action: "curl /readyz of each daemon, and check PostgreSQL"
       - alert: SkepNoStandby
-        expr: skep_failover_peers == 0
+        expr: sum without (check) (skep_health_findings{check="no_standby"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -144,9 +145,37 @@ groups:
           summary: "The active daemon keeps changing"
           action: "Search the logs for failover.renewal_failed"
       - alert: SkepDatabaseUnsafe
-        expr: skep_failover_database_unsafe == 1
+        expr: sum without (check) (skep_health_findings{check="unsafe_database"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "PostgreSQL can lose commits"
+          action: "skepctl doctor"
+      - alert: SkepLowSpace
+        expr: skep_health_findings{check="low_space"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The warehouse or the store has less than 5% of its disk free"
+          action: "skepctl doctor"
+      - alert: SkepTablesRefused
+        expr: skep_health_findings{check=~"foreign_store|suspended_table|store_backlog"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The store does not fit the warehouse, or cannot be written"
+          action: "skepctl doctor"
+      - alert: SkepReplicaLagging
+        expr: skep_health_findings{check="replica_lag"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica is further behind than monitor.max_replica_lag"
+          action: "skepctl doctor"
+      - alert: SkepNeedsAttention
+        expr: skep_health_findings{check=~"no_root|cleaner_off|clock_was_ahead|scrub_behind|leftover_files|held_retention|blocked_erasure|bloated_database|standby_roots|standby_version"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The health check {{ $labels.check }} has found a problem"
           action: "skepctl doctor"

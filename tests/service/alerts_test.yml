@@ -13,7 +13,7 @@ tests:
             exp_annotations: {summary: "skepd is not answering scrapes", action: "systemctl status skepd"}
   - interval: 1m
     input_series:
-      - {series: 'skep_store_full', values: 0x60 1x60}
+      - {series: 'skep_health_findings{check="store_full"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepDiskFull, eval_time: 59m}
       - alertname: SkepDiskFull
@@ -33,7 +33,7 @@ tests:
             exp_annotations: {summary: "Writes to the store are failing", action: "journalctl -u skepd"}
   - interval: 1m
     input_series:
-      - {series: 'skep_damaged_partitions', values: 0x60 1x60}
+      - {series: 'skep_health_findings{check="damaged_files"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepFilesDamaged, eval_time: 59m}
       - alertname: SkepFilesDamaged
@@ -44,7 +44,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'skep_warehouse_recognized{root="/w"}', values: 1x60 0x60}
-      - {series: 'skep_tables_outside_roots', values: 0x60 2x60}
+      - {series: 'skep_health_findings{check="outside_roots"}', values: 0x60 2x60}
     alert_rule_test:
       - {alertname: SkepWarehouseUnrecognized, eval_time: 59m}
       - {alertname: SkepTablesOutsideRoots, eval_time: 59m}
@@ -61,7 +61,7 @@ tests:
             exp_annotations: {summary: "Transactional tables are written outside warehouse.roots", action: "skepctl doctor"}
   - interval: 1m
     input_series:
-      - {series: 'skep_txn_oldest_open_age_seconds', values: 0+60x120}
+      - {series: 'skep_health_findings{check="long_transaction"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepTransactionOpenTooLong, eval_time: 59m}
       - alertname: SkepTransactionOpenTooLong
@@ -81,7 +81,7 @@ tests:
             exp_annotations: {summary: "Clients are losing their leases", action: "Search the log for txn.lease_expired"}
   - interval: 1m
     input_series:
-      - {series: 'skep_lock_oldest_wait_seconds', values: 0x60 0+60x60}
+      - {series: 'skep_health_findings{check="long_lock_wait"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepLockWaitTooLong, eval_time: 59m}
       - alertname: SkepLockWaitTooLong
@@ -111,7 +111,7 @@ tests:
             exp_annotations: {summary: "A compaction has waited over an hour for a worker", action: "skepctl show compactions"}
   - interval: 1m
     input_series:
-      - {series: 'skep_compaction_oldest_age_seconds{state="ready_for_cleaning"}', values: 82800+60x120}
+      - {series: 'skep_health_findings{check="blocked_cleaner"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepCleanerBlocked, eval_time: 59m}
       - alertname: SkepCleanerBlocked
@@ -131,7 +131,7 @@ tests:
             exp_annotations: {summary: "A partition has over 200 delta directories", action: "skepctl explain compaction DB.TABLE"}
   - interval: 1m
     input_series:
-      - {series: 'skep_backup_last_success_timestamp_seconds', values: 0x60 -200000x60}
+      - {series: 'skep_health_findings{check="old_backup"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepBackupTooOld, eval_time: 59m}
       - alertname: SkepBackupTooOld
@@ -141,7 +141,7 @@ tests:
             exp_annotations: {summary: "The store has no backup from the last two days", action: "skepctl backup"}
   - interval: 1m
     input_series:
-      - {series: 'skep_archive_lag_seconds', values: 1x60 61x60}
+      - {series: 'skep_health_findings{check="archive_lag"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepArchiveLagging, eval_time: 59m}
       - alertname: SkepArchiveLagging
@@ -151,7 +151,7 @@ tests:
             exp_annotations: {summary: "The log's archive is behind, so a restore could lose changes", action: "skepctl doctor"}
   - interval: 1m
     input_series:
-      - {series: 'skep_restore_unreviewed', values: 0x60 1x60}
+      - {series: 'skep_health_findings{check="unreviewed_restore"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepRestoreUnreviewed, eval_time: 59m}
       - alertname: SkepRestoreUnreviewed
@@ -161,7 +161,7 @@ tests:
             exp_annotations: {summary: "Compaction and cleaning are off after a restore", action: "skepctl doctor"}
   - interval: 1m
     input_series:
-      - {series: 'skep_tls_certificate_expiry_timestamp_seconds', values: 9000000x60 86400x60}
+      - {series: 'skep_health_findings{check="expiring_certificate"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepCertificateExpiring, eval_time: 59m}
       - alertname: SkepCertificateExpiring
@@ -173,7 +173,7 @@ tests:
               action: "replace tls.cert_file and tls.key_file"
   - interval: 1m
     input_series:
-      - {series: 'skep_config_reload_failed', values: 0x60 1x60}
+      - {series: 'skep_health_findings{check="failed_reload"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepReloadFailed, eval_time: 59m}
       - alertname: SkepReloadFailed
@@ -195,7 +195,7 @@ tests:
             exp_annotations: {summary: "All daemons are standbys", action: "curl /readyz of each daemon, and check PostgreSQL"}
   - interval: 1m
     input_series:
-      - {series: 'skep_failover_peers', values: 1x60 0x60}
+      - {series: 'skep_health_findings{check="no_standby"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepNoStandby, eval_time: 59m}
       - alertname: SkepNoStandby
@@ -225,7 +225,7 @@ tests:
             exp_annotations: {summary: "The active daemon keeps changing", action: "Search the logs for failover.renewal_failed"}
   - interval: 1m
     input_series:
-      - {series: 'skep_failover_database_unsafe', values: 0x60 1x60}
+      - {series: 'skep_health_findings{check="unsafe_database"}', values: 0x60 1x60}
     alert_rule_test:
       - {alertname: SkepDatabaseUnsafe, eval_time: 59m}
       - alertname: SkepDatabaseUnsafe
@@ -233,3 +233,43 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "PostgreSQL can lose commits", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_health_findings{check="low_space"}', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepLowSpace, eval_time: 59m}
+      - alertname: SkepLowSpace
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical, check: low_space}
+            exp_annotations: {summary: "The warehouse or the store has less than 5% of its disk free", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_health_findings{check="foreign_store"}', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepTablesRefused, eval_time: 59m}
+      - alertname: SkepTablesRefused
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: critical, check: foreign_store}
+            exp_annotations: {summary: "The store does not fit the warehouse, or cannot be written", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_health_findings{check="replica_lag"}', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepReplicaLagging, eval_time: 59m}
+      - alertname: SkepReplicaLagging
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, check: replica_lag}
+            exp_annotations: {summary: "A replica is further behind than monitor.max_replica_lag", action: "skepctl doctor"}
+  - interval: 1m
+    input_series:
+      - {series: 'skep_health_findings{check="no_root"}', values: 0x60 1x60}
+    alert_rule_test:
+      - {alertname: SkepNeedsAttention, eval_time: 59m}
+      - alertname: SkepNeedsAttention
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, check: no_root}
+            exp_annotations: {summary: "The health check no_root has found a problem", action: "skepctl doctor"}
