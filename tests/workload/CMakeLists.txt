@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>"
-                "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables" ${SKEP_TEST_ENVIRONMENT})
+                "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/build/deps/python" ${SKEP_TEST_ENVIRONMENT})
 foreach(name workload workload_long)
   add_test(NAME ${name} COMMAND Python3::Interpreter -B -m unittest test_workload
            WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")

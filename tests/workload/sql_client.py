@@ -13,7 +13,7 @@ from random import Random
 
 from cluster import LEASE, Cluster, Process
 from model import Change, Operation, Row, Violation
-from statements import FULL_ACID, TABLES, Generator, Statement
+from statements import FIRST_KEY, FULL_ACID, TABLES, Generator, Statement
 
 KILLED = "KILLED"
 # After these, a commit that was sent may or may not have happened. Any other error says that it did not.
@@ -143,7 +143,7 @@ class Client:
             self.round.history.append(operation)
 
     def begin(self, text: str, changes: Sequence[Change] = ()) -> Operation:
-        return Operation(f"#{next(self.generate.keys)} ({text[:60]})", time.monotonic(), math.inf, list(changes))
+        return Operation(f"#{next(self.generate.keys) - FIRST_KEY} ({text[:60]})", time.monotonic(), math.inf, list(changes))
 
     def write(self, statements: list[Statement], after_first: Callable[[], object] = lambda: None) -> bool:
         """Runs one transaction, and returns whether it is known to have committed."""
@@ -265,7 +265,7 @@ class Client:
 
     def stream(self, table: str) -> None:
         """Ingests a few transactions, and replays the input once if that fails."""
-        source = f"s{next(self.generate.keys)}"
+        source = f"s{next(self.generate.keys) - FIRST_KEY}"
         chunks = [self.generate.new_rows(CHUNK_ROWS) for _ in range(self.random.randint(2, 4))]
         if not self.try_stream(table, source, chunks) and not self.round.over.is_set():
             self.try_stream(table, source, chunks)

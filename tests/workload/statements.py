@@ -10,6 +10,7 @@ TABLES = ("parted", "flat", "plain")
 FULL_ACID = ("parted", "flat")
 PARTITIONED = ("parted", "plain")
 PARTITIONS = range(3)
+FIRST_KEY = 79 * 10**7 * 2**24  # so that a key can be told in any file, as digits or as bytes
 
 
 class Statement(NamedTuple):
@@ -95,7 +96,7 @@ class Generator:
                          Change(table, cleared=frozenset([p])))
 
     def alter_table(self, table: str) -> Statement:
-        action = self.random.choice(["CHANGE COLUMN v v BIGINT", f"SET TBLPROPERTIES ('note' = '{next(self.keys)}')"])
+        action = self.random.choice(["CHANGE COLUMN v v BIGINT", f"SET TBLPROPERTIES ('note' = '{next(self.keys) - FIRST_KEY}')"])
         return Statement(f"ALTER TABLE {table} {action}", Change(table))
 
     def drop(self, table: str) -> Statement:

@@ -30,7 +30,7 @@ class WorkloadTest(unittest.TestCase):
             print(f"{journal.kills()} kills in {time.monotonic() - start:.0f} s:",
                   ", ".join(f"{count} {name}" for name, count in sorted(journal.counts.items())))
         for name in ("commits", "reads", "daemon kills", "restores", "restores without the store", "unmounts",
-                     "changed bytes", "moves", "states of the replica"):
+                     "changed bytes", "moves", "erasures", "states of the replica"):
             self.assertGreater(journal.counts[name], 0, name)
         shutil.rmtree(home)
 

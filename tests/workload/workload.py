@@ -7,13 +7,14 @@ import time
 from functools import partial
 from random import Random
 
+import erasure
 import model
 from cluster import LEASE, WORKER_LEASE, Cluster, Server
 from launcher import PATIENCE, wait_for
-from model import Row, Table, Violation
+from model import Change, Operation, Row, Table, Violation
 from replica import Replica
 from sql_client import Client, Round
-from statements import TABLES, Generator
+from statements import FIRST_KEY, TABLES, Generator
 from storage_faults import changed_byte, moving, unmounted
 from versions import VersionAuditor
 
@@ -35,7 +36,7 @@ class Workload:
         self.random = Random(seed)
         self.finished = threading.Event()
         self.restoring = threading.Lock()  # no worker starts meanwhile
-        keys = itertools.count(1)
+        keys = itertools.count(FIRST_KEY)
         known: dict[str, list[int]] = {}
         self.clients = [Client(f"client{n}", self.cluster, Generator(self.random_for(f"client{n}"), keys, known),
                                self.random_for(f"faults{n}")) for n in range(CLIENTS)]
@@ -61,6 +62,7 @@ class Workload:
             self.finished.set()
             self.join([workers])
             self.compact_everything()
+            self.erase()
         finally:
             self.finished.set()
             workers.join(PATIENCE)
@@ -192,6 +194,21 @@ class Workload:
         for table in TABLES:
             wait_for(partial(self.try_compact, table), f"a major compaction of {table}")
         self.audit(Round())
+
+    def erase(self) -> None:
+        """The other rows must survive, here and in the replica."""
+        for table in TABLES:
+            view = f"CREATE MATERIALIZED VIEW views.{table} AS SELECT k FROM default.{table}"
+            self.cluster.try_ctl("sql", f"CREATE DATABASE IF NOT EXISTS views; {view}").check_returncode()
+        if not any(erasure.files_with_odd_keys(self.cluster.home)):
+            raise Violation("the search finds no key even before the erasure")
+        current, start = Round(), time.monotonic()
+        named = erasure.erase_odd_keys(self.cluster)
+        for table, content in self.state:
+            change = Change(table, deleted=frozenset(row.k for row in content.rows if row.k % 2))
+            current.history.append(Operation("the erasure", start, time.monotonic(), [change]))
+        self.audit(current)
+        erasure.check_erased(self.cluster.home, named + erasure.erase_odd_keys(self.replica.cluster))
 
     def try_compact(self, table: str) -> bool:
         return self.cluster.try_ctl("compact", f"default.{table}", "--type", "major", "--pool", "default", "--wait",
