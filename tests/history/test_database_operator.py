@@ -32,6 +32,9 @@ class DatabaseOperator(GuardedSite, ReplicaCase):
         self.ctl(*self.as_owner("replicate", "sales.t", *to))
         self.target.ctl(*self.target.as_owner("promote", "sales.t", "--yes"))
         self.assertEqual(self.target.sql("DELETE FROM sales.t WHERE k = 2; SELECT * FROM sales.t"), [[3]])
+        self.ctl(*self.as_owner("trash", "empty", "sales", "--yes"))
+        for command in (("empty",), ("empty", "other"), ("limit", "0B")):
+            self.assertIn("operator", self.try_ctl(*self.as_owner("trash", *command, "--yes")).stderr)
 
         self.sql("CREATE MATERIALIZED VIEW other.m AS SELECT k FROM sales.t")
         self.ctl("replicate", "other.t", *to[:2])

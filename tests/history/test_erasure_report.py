@@ -8,6 +8,7 @@ import os
 import re
 from pathlib import Path
 from random import Random
+from unittest import mock
 
 from harness import wait_for
 from history_case import PLAIN
@@ -124,6 +125,18 @@ class ErasureReport(ReplicaCase):
         self.sql(f"""CREATE EXTERNAL TABLE t (s string) PARTITIONED BY (p int); ALTER TABLE t ADD PARTITION (p = 1) LOCATION '{own}';
                      INSERT INTO t VALUES ('MARKER', 1); CREATE TABLE u AS SELECT s FROM t; DROP TABLE t; ALTER TABLE u RENAME TO t""")
         self.assertIn(f"{own}: a dropped table or partition", "".join(erase(self, "t")["remaining"]))
+
+    def test_the_files_of_killed_clients_are_named(self):
+        self.sql("CREATE TABLE t AS SELECT 'MARKER' AS s")
+        self.enterContext(mock.patch.dict(self.env, TMPDIR=str(self.home)))
+        session, copy = self.start(), self.place.with_name("copy")
+        self.send(session, "CREATE TEMPORARY TABLE mine AS SELECT * FROM t; BEGIN; INSERT INTO t VALUES ('a')")
+        wait_for(lambda: self.try_ctl("move", "table", self.table, copy, "--timeout", "1s") and self.data_files(copy), "a copy")
+        self.send(session, "COMMIT")
+        session.kill()
+        report = erase(self, "t")
+        self.assertEqual(report["remaining"], [f"{copy}: a move has left a copy there; remove it"])
+        self.assertIn(f"{self.home}/skep-rows-", "".join(report["notReached"]))
 
     def test_views_are_reached_on_a_replica_and_after_its_promotion(self):
         self.sql(f"""CREATE TABLE t (s string) {PLAIN}; INSERT INTO t VALUES ('MARKER'), ('a'), ('b');

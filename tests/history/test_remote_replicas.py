@@ -43,6 +43,8 @@ class ToHdfs(ReplicaCase):
         self.assertNotIn(".skep-replica", self.target.names_in("/t"))
         self.promote()
         self.assertEqual(self.target.sql("INSERT INTO t VALUES (4, 1); SELECT k FROM t ORDER BY k"), [[2], [4]])
+        self.assertRegex(self.target.ctl("trash", "empty", self.table, "--yes"), r"deleted \d\.\d KB")
+        self.assertNotIn(".skep-trash", self.target.names_in("/t/p=1"))
 
 
 class ToS3(ToHdfs):

@@ -42,5 +42,5 @@ class MonitorTest(SqlTest):
         self.wait_for_waiter()
         self.start("UPDATE b SET k = 3")
         wait_for(lambda: self.metrics()['skep_locks{state="waiting"}'] == 2, "two waiting locks")
-        wait_for(lambda: f"<td>{self.database}.p</td>" in self.get("/"), "the count of deltas")
+        wait_for(lambda: f"{self.database}.p</a></td><td>s=" in self.get("/"), "the count of deltas")
         return first

@@ -51,7 +51,7 @@ class EndpointTest(MonitorTest):
         next((self.home / f"warehouse/{self.database}.db/t").glob("delta*/bucket*")).write_bytes(b"ORC" * 99)
         self.try_ctl("compact", f"{self.database}.t", "--type", "major", "--wait")
         self.assertEqual(self.metrics()['skep_compaction_finished_total{result="failed"}'], 1)
-        self.assertRegex(self.get("/"), rf"{self.database}\.t</td><td>major</td><td>failed</td>.*bucket_00000")
+        self.assertRegex(self.get("/"), rf"{self.database}\.t</a></td><td>major</td><td>failed</td>.*bucket_00000")
         self.fails(f"of {self.database}.t failed", "doctor")
 
     def test_page_shows_wait_chains_and_escapes_names(self):
