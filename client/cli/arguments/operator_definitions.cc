@@ -13,7 +13,8 @@ void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
       app,
       choose,
       "accept-warehouse",
-      "Accepts a new disk or an older copy as a warehouse root. Deletes nothing.\n\nExample:\n"
+      "Accepts a new disk, an older copy or another store's warehouse as a root. Deletes "
+      "nothing.\n\nExample:\n"
       "  skepctl accept-warehouse /warehouse --dry-run\n",
       [](CLI::App& command, auto& draft) {
         command.add_option("root", draft.options.root, "one of warehouse.roots")->required();

@@ -33,9 +33,13 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options) {
   if (!run.global().dry_run) {
     SKEP_ASSIGN_OR_RETURN(
         const Answer answer,
-        Confirm(run,
-                "Take what is there now for the warehouse? Rows that it lacks are lost, and the "
-                "former storage is refused from then on."));
+        Confirm(
+            run,
+            count == 0
+                ? "Take what is there now for this store's warehouse? No file is changed, and no "
+                  "table is registered."
+                : "Take what is there now for the warehouse? Rows that it lacks are lost, and the "
+                  "former storage is refused from then on."));
     if (answer == Answer::kNo) {
       run.Say("nothing was accepted");
       return kFailed;
@@ -43,7 +47,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options) {
     v1::AcceptWarehouseRequest request;
     request.set_root(root);
     SKEP_RETURN_IF_ERROR(run.Call(std::move(request)).status());
-    run.Say("accepted; `skepctl doctor` lists the files that are missing");
+    run.Say("accepted; `skepctl doctor --all` lists the files that are missing");
   }
   const Json reply = {{"root", root}, {"missingTables", missing}, {"dryRun", run.global().dry_run}};
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, ""));
