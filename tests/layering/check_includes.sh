@@ -26,17 +26,18 @@ closure() {
 
 # room_of PATH: sets `best` to the longest room that is a prefix of it.
 room_of() {
-  local path="$1" room
-  best=""
-  for room in "${!direct[@]}"; do
-    [[ "$path" == "$room"/* && ${#room} -gt ${#best} ]] && best="$room"
+  best="$1"
+  while [[ "$best" == ?*/* ]]; do
+    best="${best%/*}"
+    [[ -z "${direct[$best]+known}" ]] || return 0
   done
-  return 0
+  best=""
 }
 
 failures=0
 fail() { echo "$1"; failures=$((failures + 1)); }
 checked=0
+declare -A includers=()  # by header
 for room in "${!direct[@]}"; do
   [[ -d "$room" ]] || continue
   allowed=" $(closure "$room") "
@@ -46,20 +47,25 @@ for room in "${!direct[@]}"; do
     [[ "$best" == "$room" ]] || continue
     header="${line#*[<\"]}"; header="${header%%[>\"]*}"
     checked=$((checked + 1))
+    includers["$header"]+=" $file"
     room_of "$header"; target="$best"
     if [[ -n "$target" && "$target" != "$room" && "$allowed" != *" $target "* ]]; then
       fail "$file includes $header: $room may not include $target"
     fi
     if [[ "$header" == tests/* ]]; then fail "$file includes $header: production code may not include tests"; fi
-    while IFS= read -r rule; do
-      [[ "$rule" =~ ^#|^$ ]] && continue
-      pattern="${rule%:*}"; rooms=" ${rule##*:} "
-      if [[ "$header" =~ $pattern && "$rooms" != *" $room "* ]]; then
-        fail "$file includes $header: only$rooms may see it"
-      fi
-    done < "$here/externals.txt"
   done < <(grep -rnE '^#include ' --include='*.h' --include='*.cc' "$room" | sed -E 's/^([^:]*):[0-9]+:/\1:/')
 done
+
+while IFS= read -r rule; do
+  [[ "$rule" =~ ^#|^$ ]] && continue
+  rooms=" ${rule##*:} "
+  while IFS= read -r header; do
+    for file in ${includers[$header]}; do
+      room_of "$file"
+      [[ "$rooms" == *" $best "* ]] || fail "$file includes $header: only$rooms may see it"
+    done
+  done < <(printf '%s\n' "${!includers[@]}" | grep -E -- "${rule%:*}")
+done < "$here/externals.txt"
 
 while IFS= read -r hit; do
   [[ "$hit" == server/metastore/queue_table.cc:* ]] && continue  # on Hive's database, not on the store
