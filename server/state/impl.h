@@ -201,6 +201,8 @@ struct State::Impl {
   // For a dropped table (purge_commands.cc).
   void SchedulePurge(TableId id, bool trash, Unit& unit);
   void KeepForUndrop(TableId id, Now now, Unit& unit);
+  // Another table takes over the files that dropped ones have kept there.
+  void ForgetKeptAt(const std::string& location, Unit& unit);
   // Frees its location.
   void PutInTrash(TableId id, const std::string& path, Timestamp time, Unit& unit);
   bool GoesToTrash(TableId id) const;

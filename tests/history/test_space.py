@@ -83,12 +83,13 @@ class Emptying(SpaceCase):
         self.sql("UNDROP TABLE t; INSERT INTO t VALUES (1)")
         self.assertEqual([self.at(1), self.at(3)], [[[-1]], [[-1], [0], [1]]])
         self.ctl("drop", "table", self.table, "--yes")
-        wait_for(lambda: self.try_ctl("register", "table", f"{self.database}.u", self.place).returncode == 0, "the registration")
-        self.refused("needs their directory", "UNDROP TABLE t")
-        self.sql("DELETE FROM u WHERE k = 1")
-        self.ctl("drop", "table", f"{self.database}.u", "--yes")
+        shutil.copytree(next(self.place.glob("base*")), foreign := self.place / "base_0000009")
         self.refused("was not written by the dropped table", "UNDROP TABLE t")
-        self.assertEqual(self.sql("UNDROP TABLE u; SELECT count(*) FROM u"), [[2]])
+        shutil.rmtree(foreign)
+        self.ctl("register", "table", f"{self.database}.u", self.place)
+        self.ctl("drop", "table", f"{self.database}.u", "--yes")
+        self.refused("the trash has no", "UNDROP TABLE t")
+        self.assertEqual(self.sql("UNDROP TABLE u; SELECT count(*) FROM u"), [[3]])
 
 
 class Limit(SpaceCase):

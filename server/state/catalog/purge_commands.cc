@@ -71,6 +71,16 @@ void State::Impl::KeepForUndrop(TableId id, Now now, Unit& unit) {
   registry.UpdateDropped(std::move(row), unit);
 }
 
+void State::Impl::ForgetKeptAt(const std::string& location, Unit& unit) {
+  std::vector<TableId> kept;
+  for (const auto& [id, row] : registry.trashed()) {
+    if (KeepsFilesInPlace(row) &&
+        (IsInside(row.location, location) || IsInside(location, row.location)))
+      kept.push_back(id);
+  }
+  for (const TableId id : kept) registry.ExpireTrashed(id, unit);
+}
+
 void State::Impl::PutInTrash(TableId id, const std::string& path, Timestamp time, Unit& unit) {
   retired.Retire(*registry.RowOfDropped(id), write_ids.AbortedOf(id), unit);
   DroppedTableRow row = *registry.Dropped(id);

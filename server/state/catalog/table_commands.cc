@@ -234,6 +234,7 @@ absl::StatusOr<TableInfo> State::Impl::CreatedBefore(const RequestRow& request,
 }
 
 TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now now, Unit& unit) {
+  if (IsTransactional(row.kind)) ForgetKeptAt(row.location, unit);
   row.id = next_table;
   next_table = next_table.Next();
   row.create_time = now.wall;

@@ -40,13 +40,15 @@ absl::StatusOr<std::string> LocationForUndrop(const Registry& registry, const Ta
 }
 
 absl::Status NothingToUndrop(const TableName& name) {
-  return MakeError(ErrorReason::kNoSuchTable,
-                   "the trash has no transactional table that was dropped as " + name.ToString() +
-                       "; it keeps one for the table's retention, unless it was dropped with PURGE "
-                       "or the trash was emptied. To bring back an external table, find its files "
-                       "with `skepctl trash list` in the directory above its location, move them "
-                       "back with `skepctl trash restore`, and create the table again",
-                   {{"table", name.ToString()}});
+  return MakeError(
+      ErrorReason::kNoSuchTable,
+      "the trash has no transactional table that was dropped as " + name.ToString() +
+          "; it keeps one for the table's retention, or a quarter of its skep.erase.within, unless "
+          "it was dropped with PURGE, its files were registered again or the trash was emptied. To "
+          "bring back an external table, find its files with `skepctl trash list` in the directory "
+          "above its location, move them back with `skepctl trash restore`, and create the table "
+          "again",
+      {{"table", name.ToString()}});
 }
 
 }  // namespace
