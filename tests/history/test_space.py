@@ -70,6 +70,8 @@ class Emptying(SpaceCase):
         self.await_trash()
         self.assertEqual([(use["dropped"], int(use["trashBytes"])) for use in self.uses("show", "sizes", self.table)],
                          [(True, self.on_disk()[1])])
+        self.sql("CREATE EXTERNAL TABLE e TBLPROPERTIES ('external.table.purge' = 'true') AS SELECT 3 AS k; DROP TABLE e")
+        self.fails("scope", "trash", "empty", "", "--yes")
         self.assertIn("costs UNDROP", self.ctl("trash", "empty", self.database, "--yes"))
         self.assertEqual(self.on_disk(), [0, 0])
         self.refused("the trash has no", "UNDROP TABLE t")
@@ -105,6 +107,8 @@ class Limit(SpaceCase):
         self.start_daemon()
         self.rewrite(1)
         wait_for(lambda: self.batches()[0] == before[2], "the limit")
+        self.sql("CREATE TABLE large STORED AS TEXTFILE AS SELECT repeat('a', 100000) AS s; DROP TABLE large")
+        wait_for(lambda: "UNDROP of the dropped table" in (self.home / "log").read_text(), "the end of the oversized batch")
         self.ctl("trash", "limit", "none")
         self.rewrite(1)
         self.assertEqual((len(self.batches()), self.at(3)), (3, [[-1], [0], [1]]))

@@ -13,6 +13,10 @@
 
 namespace skep::cli {
 
+inline std::string CheckNotEmpty(const std::string& text) {
+  return text.empty() ? "it is empty" : "";
+}
+
 // Options of a command under construction; lives as long as the command's callback.
 template <class Options>
 struct Draft {

@@ -25,8 +25,6 @@ namespace {
 
 int64_t IdOf(const std::string& text) { return ParseInt64(text).value_or(0); }
 
-std::string CheckNotEmpty(const std::string& text) { return text.empty() ? "it is empty" : ""; }
-
 void AddTableDirectory(CLI::App& command, TableDirectory& options) {
   command.add_option("directory", options.directory, "a table or partition directory")
       ->required()

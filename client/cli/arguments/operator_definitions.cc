@@ -49,8 +49,9 @@ void DefineWarehouseCommands(CLI::App& app, const Choose& choose) {
 
 void DefineSpaceCommands(CLI::App& app, const Choose& choose) {
   const auto add_scope = [](CLI::App& command, auto& draft) {
-    command.add_option(
-        "scope", draft.options.scope, "DB or DB.TABLE; default: the whole warehouse");
+    command
+        .add_option("scope", draft.options.scope, "DB or DB.TABLE; default: the whole warehouse")
+        ->check(CheckNotEmpty);
   };
   Add<ShowSizes>(*app.get_subcommand("show"),
                  choose,

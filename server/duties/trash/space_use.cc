@@ -38,6 +38,10 @@ Timestamp SpaceUse::NewestTime(compact::TrashReason reason) const {
   return newest;
 }
 
+bool IsDatabaseDirectory(const std::string& dir, const std::vector<std::string>& roots) {
+  return dir.ends_with(".db") && std::ranges::count(roots, fs::ParentPath(dir)) > 0;
+}
+
 std::vector<SpaceUse> AssignBatches(std::vector<state::StoredTable> tables,
                                     std::vector<MeasuredBatch> batches,
                                     const std::vector<std::string>& roots) {
@@ -52,10 +56,8 @@ std::vector<SpaceUse> AssignBatches(std::vector<state::StoredTable> tables,
   }
   // As in Purger::ExpireDroppedTables. Elsewhere a batch may be anyone's.
   const auto expires_by_itself = [&](const MeasuredBatch& one) {
-    const bool in_database =
-        one.dir.ends_with(".db") && std::ranges::count(roots, fs::ParentPath(one.dir)) > 0;
     return one.batch.reason == compact::TrashReason::kDropped &&
-           (in_database || parents.contains(one.dir));
+           (IsDatabaseDirectory(one.dir, roots) || parents.contains(one.dir));
   };
   for (MeasuredBatch& one : batches) {
     std::string key = one.batch.PathIn(one.dir);
@@ -64,7 +66,9 @@ std::vector<SpaceUse> AssignBatches(std::vector<state::StoredTable> tables,
     if (is_new) uses.push_back({{.directory = key}});
     SpaceUse& use = uses[owner->second];
     if (use.owner.id.is_none() && !expires_by_itself(one))
-      use.owner.obstacle = "no transactional table is there; remove the batches yourself";
+      use.owner.obstacle =
+          "no transactional table is there to say whether it is needed; bring the table back "
+          "first, or look at it with `skepctl trash list`";
     use.batches.push_back(std::move(one));
   }
   return uses;
@@ -77,14 +81,15 @@ void KeepExcess(std::vector<SpaceUse>& uses, int64_t limit) {
   for (const SpaceUse& use : uses) {
     for (const MeasuredBatch& one : use.batches) sizes[one.batch.time] += one.bytes;
   }
-  Timestamp oldest_that_fits = Timestamp::max();
+  std::set<Timestamp> fitting;
+  int64_t total = 0;
   for (const auto& [time, bytes] : sizes) {
-    limit -= bytes;
-    if (limit < 0) break;
-    oldest_that_fits = time;
+    if (bytes > limit) continue;
+    total += bytes;
+    if (total <= limit) fitting.insert(time);
   }
   for (SpaceUse& use : uses)
-    std::erase_if(use.batches, [&](const auto& one) { return one.batch.time >= oldest_that_fits; });
+    std::erase_if(use.batches, [&](const auto& one) { return fitting.contains(one.batch.time); });
 }
 
 std::string DescribeCost(const SpaceUse& use, state::VersionRange lost) {

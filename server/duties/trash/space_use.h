@@ -22,13 +22,15 @@ struct SpaceUse {
   Timestamp NewestTime(compact::TrashReason reason) const;
 };
 
+bool IsDatabaseDirectory(const std::string& dir, const std::vector<std::string>& roots);
+
 // One for each table, and one for each directory with other trash.
 std::vector<SpaceUse> AssignBatches(std::vector<state::StoredTable> tables,
                                     std::vector<MeasuredBatch> batches,
                                     const std::vector<std::string>& roots);
 
-// Leaves only the oldest batches, without which the rest fits into `limit`. Trash that must stay
-// does not count, because all other trash would have to make room for it.
+// Leaves only the oversized and the oldest batches, without which the rest fits into `limit`. Trash
+// that must stay does not count, because all other trash would have to make room for it.
 void KeepExcess(std::vector<SpaceUse>& uses, int64_t limit);
 
 // What can no longer be done without the batches. `lost` are the versions that need them.

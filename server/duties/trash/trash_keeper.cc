@@ -50,6 +50,31 @@ std::map<std::string, size_t> PlacesOfTrash(const state::State& state,
   return places;
 }
 
+// Trash without a table belongs to the database in whose default directory it lies.
+TableName OwnerName(const SpaceUse& use, const std::vector<std::string>& roots) {
+  const std::string& dir = use.owner.directory;
+  if (!use.owner.id.is_none() || !IsDatabaseDirectory(dir, roots)) return use.owner.name;
+  return {fs::BaseName(dir.substr(0, dir.rfind('.'))), ""};
+}
+
+std::string MarkKeyOf(const SpaceUse& use) {
+  const state::StoredTable& owner = use.owner;
+  return owner.id.is_none() ? Printable(owner.directory)
+                            : owner.id.ToString() + "." + owner.dropped_seq.ToString();
+}
+
+int64_t MillisOf(const MeasuredBatch& one) { return one.batch.time.time_since_epoch().count(); }
+
+void KeepMarked(std::vector<SpaceUse>& uses, const TrashKeeper::Mark& mark) {
+  for (SpaceUse& use : uses) {
+    if (const auto newest = mark.find(MarkKeyOf(use)); newest != mark.end()) {
+      std::erase_if(use.batches, [&](const auto& one) { return MillisOf(one) > newest->second; });
+    } else if (use.owner.obstacle.empty()) {
+      use.owner.obstacle = "its cost has not been stated; run this again";
+    }
+  }
+}
+
 absl::Status KeeperIsStopping() {
   return MakeError(ErrorReason::kShuttingDown, "the server is shutting down");
 }
@@ -88,12 +113,24 @@ absl::Status TrashKeeper::Pass() {
   if (limit || options_.is_watched) {
     SKEP_ASSIGN_OR_RETURN(Report report, ReadIndex());
     if (limit && !may_delete_) return absl::OkStatus();
-    if (limit) DeleteSelected(report, {.limit = limit});
+    if (limit) EnforceLimit(report);
   } else {
     index_.Clear();
   }
   is_unchecked_ = false;
   return absl::OkStatus();
+}
+
+void TrashKeeper::EnforceLimit(Report& report) {
+  DeleteSelected(report, {.limit = report.limit.value_or(INT64_MAX)});
+  const std::set<std::string> logged = std::exchange(kept_, {});
+  for (const SpaceUse& use : report.uses) {
+    const state::StoredTable& owner = use.owner;
+    if (owner.obstacle.empty()) continue;
+    kept_.insert(owner.directory);
+    if (!logged.contains(owner.directory))
+      Log(LogLevel::kWarn, "trash.kept", {{"path", owner.directory}, {"because", owner.obstacle}});
+  }
 }
 
 // Listing a directory is enough for the index to learn of its trash.
@@ -103,7 +140,10 @@ absl::StatusOr<std::vector<absl::Status>> TrashKeeper::Search(const TableName& s
   };
   SKEP_ASSIGN_OR_RETURN(auto places, BlockingRead(port_, read));
   for (const std::string& root : options_.roots) {
-    if (!scope.database.empty()) break;
+    if (!scope.database.empty()) {
+      places.try_emplace(fs::JoinPath(root, scope.database + ".db"));
+      continue;
+    }
     places.try_emplace(root);
     for (const fs::DirEntry& entry : index_.List(root).value_or(std::vector<fs::DirEntry>())) {
       if (entry.kind == fs::EntryKind::kDirectory && entry.name.ends_with(".db"))
@@ -148,7 +188,8 @@ absl::StatusOr<TrashKeeper::Report> TrashKeeper::Measure(const TableName& scope)
   SKEP_ASSIGN_OR_RETURN(const std::vector<absl::Status> problems, Search(scope));
   SKEP_ASSIGN_OR_RETURN(Report report, ReadIndex());
   // The index also refreshes other tables, which the caller may not be allowed to know.
-  std::erase_if(report.uses, [&](const auto& use) { return !IsInScope(scope, use.owner.name); });
+  std::erase_if(report.uses,
+                [&](const auto& use) { return !IsInScope(scope, OwnerName(use, options_.roots)); });
   std::erase_if(report.problems, [&](const absl::Status& problem) {
     const auto is_about = [path = MetadataOf(problem)["path"]](const SpaceUse& use) {
       return fs::IsInside(use.owner.directory, path);
@@ -183,24 +224,18 @@ absl::StatusOr<TrashKeeper::Report> TrashKeeper::Trim(const TrimRequest& request
 }
 
 void TrashKeeper::DeleteSelected(Report& report, const TrimRequest& request) {
-  const Mark until = request.until.value_or(Mark{Timestamp::max(), CommitSeq(INT64_MAX)});
+  for (SpaceUse& use : report.uses)
+    std::erase_if(use.batches, [](const MeasuredBatch& one) { return one.unfinished; });
   if (request.limit) KeepExcess(report.uses, *request.limit);
-  for (SpaceUse& use : report.uses) {
-    // A table that was on its way to the trash at the mark has a later batch.
-    const CommitSeq dropped = use.owner.dropped_seq;
-    std::erase_if(use.batches, [&](const MeasuredBatch& one) {
-      return one.unfinished || (dropped.is_none() && one.batch.time > until.batch_time);
-    });
-  }
-  std::erase_if(report.uses, [&](const SpaceUse& use) {
-    return use.owner.dropped_seq > until.dropped_seq ||
-           (use.batches.empty() && !use.awaits_trash());
-  });
+  if (request.until) KeepMarked(report.uses, *request.until);
+  std::erase_if(report.uses,
+                [](const SpaceUse& use) { return use.batches.empty() && !use.awaits_trash(); });
   for (SpaceUse& use : report.uses) {
     if (use.owner.obstacle.empty()) use.owner.obstacle = MessageOf(Delete(use, request.dry_run));
-    report.until.dropped_seq = std::max(report.until.dropped_seq, use.owner.dropped_seq);
-    for (const MeasuredBatch& one : use.batches)
-      report.until.batch_time = std::max(report.until.batch_time, one.batch.time);
+    if (!use.owner.obstacle.empty()) continue;
+    // A table that is on its way to the trash may get a batch at any time.
+    int64_t& newest = report.until[MarkKeyOf(use)] = use.awaits_trash() ? INT64_MAX : 0;
+    for (const MeasuredBatch& one : use.batches) newest = std::max(newest, MillisOf(one));
   }
 }
 

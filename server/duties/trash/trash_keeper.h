@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,11 +27,8 @@ class TrashKeeper {
     std::vector<std::string> roots;
     bool is_watched = false;  // keeps the totals current even without a limit
   };
-  // The trash up to some moment.
-  struct Mark {
-    Timestamp batch_time{};
-    CommitSeq dropped_seq = {};
-  };
+  // The trash that a trim has covered: by owner, the time of the newest batch in milliseconds.
+  using Mark = std::map<std::string, int64_t>;
   struct Report {
     std::vector<SpaceUse> uses;
     std::vector<absl::Status> problems;  // what could not be listed
@@ -65,6 +63,7 @@ class TrashKeeper {
 
  private:
   absl::Status Pass();
+  void EnforceLimit(Report& report);
   absl::StatusOr<std::vector<absl::Status>> Search(const TableName& scope);
   absl::StatusOr<Report> ReadIndex();
   void DeleteSelected(Report& report, const TrimRequest& request);
@@ -79,8 +78,9 @@ class TrashKeeper {
   TrashIndex& index_;
   std::atomic<bool> cancelled_ = false;
   std::atomic<bool> may_delete_ = false;
-  bool is_unchecked_ = true;  // the trash may have changed since it was compared with the limit
-  MonoTime next_review_{};    // of all known trash, which clients can change too
+  bool is_unchecked_ = true;    // the trash may have changed since it was compared with the limit
+  MonoTime next_review_{};      // of all known trash, which clients can change too
+  std::set<std::string> kept_;  // the owners whose excess could not be deleted last time
   mutable absl::Mutex mutex_;
   Totals totals_ ABSL_GUARDED_BY(mutex_);
 };

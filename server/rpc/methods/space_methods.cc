@@ -20,7 +20,9 @@ using duties::TrashKeeper;
 absl::StatusOr<TableName> ReadSizeScope(const Dependencies& d, const v1::GetSizesRequest& scope) {
   if (d.trash == nullptr) return MakeError(ErrorReason::kNotSupported, "this server has no trash");
   if (!scope.table().empty()) return MakeTableName(scope.database(), scope.table());
-  return TableName{AsciiLower(scope.database()), ""};
+  if (scope.database().empty()) return TableName();
+  SKEP_ASSIGN_OR_RETURN(std::string database, MakeDatabaseName(scope.database()));
+  return TableName{std::move(database), ""};
 }
 
 template <class Response>
@@ -71,12 +73,11 @@ absl::Status TrimTrash(const Dependencies& d,
   if (request.has_limit_bytes()) trim.limit = request.limit_bytes();
   if (trim.limit && request.has_scope())
     return wire::BadField("scope", "a limit is for the whole warehouse");
-  if (const v1::TrashMark& mark = request.until(); request.has_until())
-    trim.until = {wire::FromProto(mark.batch_time()), CommitSeq(mark.dropped_seq())};
+  if (const auto& owners = request.until().owners(); request.has_until())
+    trim.until.emplace(owners.begin(), owners.end());
   auto answer = context.DeferResult(d.port, [](const TrashKeeper::Report& report) {
     auto response = ResponseWithUses<v1::TrimTrashResponse>(report);
-    wire::ToProto(report.until.batch_time, response.mutable_until()->mutable_batch_time());
-    response.mutable_until()->set_dropped_seq(report.until.dropped_seq.value());
+    response.mutable_until()->mutable_owners()->insert(report.until.begin(), report.until.end());
     return response;
   });
   d.trash->executor().Post(
