@@ -256,6 +256,7 @@ struct Replicate {
 struct Failback : Replicate {};
 struct Promote {
   std::vector<std::string> tables;
+  bool abandon_failback = false;
 };
 struct ReadSplits {
   bool row_ids = false;

@@ -75,6 +75,19 @@ class Failback(ReplicaCase):
         self.assert_mirrored("t", "renamed", "m")
         self.assertIn(f"{self.database}_before_failback.t", self.ctl("erase", self.table, "--where", "k = 1", "--dry-run"))
 
+    def test_a_suspended_table_goes_aside_and_stops_expiring(self):
+        self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d');
+                    INSERT INTO t VALUES (1, 1)""")
+        self.replicate()
+        self.promote()
+        self.stop_daemon()
+        (self.place / "p=1/delta_0000009_0000009_0000").mkdir()
+        self.start_daemon()
+        self.refused("ahead of the store", "SELECT * FROM t")
+        report = json.loads(self.target.ctl(*self.command()))
+        self.assertEqual((report["keptAside"][0]["ownWriteIds"], report["copiedFiles"], self.sql("SELECT k FROM t")), (None, 0, [[1]]))
+        self.fails("_before_failback.t: partition.retention.period=9d is on hold", "doctor")
+
     def test_a_write_during_the_failback_arrives(self):
         self.sql("CREATE TABLE t AS SELECT 1 AS k")
         self.replicate()
@@ -84,5 +97,7 @@ class Failback(ReplicaCase):
         self.send(writer, "BEGIN; INSERT INTO t VALUES (2)")
         with subprocess.Popen([SKEPCTL, *self.command(), "--quiet"], env=self.target.env, stdout=subprocess.DEVNULL) as failback:
             self.target.wait_for_waiter()
+            promotion = self.try_ctl("promote", self.table, "--yes")
             self.send(writer, "COMMIT")
+        self.assertIn("is unfinished", promotion.stderr)
         self.assertEqual((failback.returncode, self.sql("SELECT k FROM t ORDER BY k")), (0, [[1], [2]]))

@@ -7,8 +7,11 @@
 #include "client/catalog/replica/source_snapshot.h"
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
+#include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
+#include "storage/model/held_properties.h"
+#include "storage/model/hive/partition_management.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::client {
@@ -47,10 +50,13 @@ class FailbackPlanner {
     SKEP_ASSIGN_OR_RETURN(promoted_, ListReplicable(second_, choice_));
     TableChoice with_aside = choice_;
     for (const TableName& name : choice_.names) with_aside.names.push_back(NameAside(name));
-    absl::StatusOr<SourceSnapshot> taken = SourceSnapshot::Take(first_, with_aside);
+    absl::StatusOr<SourceSnapshot> taken = SourceSnapshot::Take(first_, {});
     SKEP_RETURN_IF_ERROR(Annotate(taken.status(), "on " + first_.impl().options().endpoint));
     at_first_ = *std::move(taken);
     SKEP_RETURN_IF_ERROR(at_first_.txn->Commit());
+    SKEP_ASSIGN_OR_RETURN(at_first_.tables, ListReadableTablesAndViews(first_));
+    std::erase_if(at_first_.tables,
+                  [&](const auto& one) { return !with_aside.Contains(one.name); });
     plan_ = {at_first_.store, active.store_id()};
     if (plan_.first_store == plan_.second_store) return CannotFailBack("--to names the same store");
     SKEP_RETURN_IF_ERROR(CheckPromoted());
@@ -137,10 +143,13 @@ class FailbackPlanner {
     if (former == plan_.former.end() || !IsTransactional(former->table.kind))
       return absl::OkStatus();
     plan_.similar[table.id] = former->table.location;
-    if (promotion)
-      former->own_write_ids =
-          at_first_.write_ids.at(former->table.id).ids.Shown().Without(promotion->received);
-    return absl::OkStatus();
+    if (!promotion) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto txn, first_.Begin({.mode = TransactionMode::kReadOnly}));
+    // The loss of the site may have left the table suspended.
+    const auto own = ReadWriteIds(first_, txn->id(), {&former->table});
+    if (own.ok())
+      former->own_write_ids = own->at(former->table.id).ids.Shown().Without(promotion->received);
+    return txn->Commit();
   }
 
   Session& second_;
@@ -174,6 +183,7 @@ absl::StatusOr<bool> Demote(Session& second,
     v1::ReplicaChange& change = changes.emplace_back();
     change.set_kind(v1::ReplicaChange::KIND_DEMOTE);
     change.set_table_id(table->id.value());
+    change.set_source_run(copies.run);
     change.set_source(ReplicaSource{plan.first_store, copy.id, copies.txn->id()}.ToString());
   }
   SKEP_ASSIGN_OR_RETURN(const auto txn,
@@ -181,6 +191,20 @@ absl::StatusOr<bool> Demote(Session& second,
   SKEP_RETURN_IF_ERROR(LockTables(*txn, names, LockMode::kExclusive, options.lock));
   SKEP_RETURN_IF_ERROR(ReplicaCommitter(second, *txn).Commit(std::move(changes)));
   return true;
+}
+
+// It must not go on dropping partitions, which may have the last copy of rows.
+absl::Status PutAside(Session& first, const FailbackPlan::Former& former, const LockOptions& lock) {
+  const TableInfo& table = former.table;
+  if (const auto period = table.properties.find(std::string(kPartitionRetentionProperty));
+      period != table.properties.end()) {
+    v1::SetTablePropertiesRequest hold;
+    wire::ToProto(table.name, hold.mutable_name());
+    hold.add_unset(period->first);
+    (*hold.mutable_set())[HeldPropertyName(period->first)] = period->second;
+    SKEP_RETURN_IF_ERROR(first.impl().Call(std::move(hold)).status());
+  }
+  return first.RenameTable(table.name, former.aside, lock);
 }
 
 absl::Status CheckMayChangeReplicas(Session& session, const ReplicationOptions& options) {
@@ -206,7 +230,7 @@ absl::StatusOr<FailbackResult> FailBack(Session& second,
     SKEP_RETURN_IF_ERROR(CheckMayChangeReplicas(*site, options));
   for (const FailbackPlan::Former& former : plan.former) {
     if (former.table.name != former.aside)
-      SKEP_RETURN_IF_ERROR(first.RenameTable(former.table.name, former.aside, options.lock));
+      SKEP_RETURN_IF_ERROR(PutAside(first, former, options.lock));
   }
   FailbackResult result;
   SKEP_ASSIGN_OR_RETURN(result.plan, PlanFailback(second, first, options.tables));

@@ -3,6 +3,7 @@
 
 #include "client/catalog/replica/replication.h"
 #include "client/catalog/replica/staging_area.h"
+#include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
@@ -30,6 +31,20 @@ absl::StatusOr<std::vector<TableInfo>> FindReplicas(Session& session, const Tabl
                      {{"table", text}});
   }
   return tables;
+}
+
+// A replica that has a replica at its own source is the copy that a failback has made.
+absl::Status CheckNotFailingBack(Session& session, const TableInfo& replica) {
+  const uint64_t store = SourceOfReplica(replica).value_or(ReplicaSource()).store;
+  SKEP_ASSIGN_OR_RETURN(const auto sources,
+                        GetAttachedValues(session, replica.name, ReplicaAttachmentKey(store)));
+  if (sources.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   "the failback of " + replica.name.ToString() + " is unfinished, so " +
+                       sources[0] +
+                       " may have later writes; run `skepctl failback` again, or if that server is "
+                       "lost, add --abandon-failback",
+                   {{"table", replica.name.ToString()}, {"operation", "promote"}});
 }
 
 // Their write ids will be given out again. They go to the trash, because after a restore they may
@@ -78,6 +93,7 @@ absl::StatusOr<std::vector<TableInfo>> PromoteReplicas(Session& session,
   std::vector<const TableInfo*> tables;
   std::vector<v1::ReplicaChange> changes;
   for (const TableInfo& replica : replicas) {
+    if (!options.is_failback) SKEP_RETURN_IF_ERROR(CheckNotFailingBack(session, replica));
     names.push_back(replica.name);
     if (IsTransactional(replica.kind)) tables.push_back(&replica);
     changes.emplace_back().set_kind(v1::ReplicaChange::KIND_PROMOTE);

@@ -20,7 +20,7 @@ struct ReplicationOptions {
   LockOptions lock = {};
   fs::Poll poll;  // is called on any thread; its error ends the work
   std::function<void(const std::string&)> on_wait;
-  bool is_failback = false;
+  bool is_failback = false;  // also takes tables whose failback is unfinished
   // By the source's id: a table directory at the target whose files are used where they are equal.
   std::map<TableId, std::string> similar = {};
 };

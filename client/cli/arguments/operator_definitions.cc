@@ -121,6 +121,10 @@ void DefineReplicaCommands(CLI::App& app, const Choose& choose) {
                "\n\nExample:\n  skepctl promote 'sales.*' --endpoint standby:7083\n",
                [](CLI::App& command, auto& draft) {
                  command.add_option("tables", draft.options.tables, "DB.TABLE or DB.*")->required();
+                 command.add_flag(
+                     "--abandon-failback",
+                     draft.options.abandon_failback,
+                     "although an unfinished failback has yet to bring the last writes");
                });
 }
 

@@ -177,7 +177,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
-  SKEP_ASSIGN_OR_RETURN(const auto promotion, ReplicationOptionsOf(run, options.tables));
+  SKEP_ASSIGN_OR_RETURN(auto promotion, ReplicationOptionsOf(run, options.tables));
+  promotion.is_failback = options.abandon_failback;
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
   if (!promotion.dry_run) {
     SKEP_ASSIGN_OR_RETURN(const Answer answer,

@@ -67,6 +67,7 @@ struct PendingReplicas {
       if (!source) return wire::BadField("changes.source", "is not STORE/TABLE/TXN");
       change.kind = ReplicaChange::Kind::kDemote;
       change.source = *source;
+      change.source_run = from.source_run();
     } else if (from.kind() == v1::ReplicaChange::KIND_DROP) {
       change.kind = ReplicaChange::Kind::kDrop;
     } else if (from.kind() == v1::ReplicaChange::KIND_PROMOTE) {

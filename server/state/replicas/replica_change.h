@@ -28,6 +28,7 @@ struct ReplicaChange {
   std::vector<Partition> partitions = {};
   bool outdates_snapshots = false;
   ReplicaSource source = {};
+  int64_t source_run = 0;
 };
 
 struct ReplicaLag {

@@ -145,7 +145,8 @@ class ReplicaCommit {
     for (const ReplicaChange& change : changes) {
       if (change.kind == ChangeKind::kDrop) Drop(change.table);
       if (change.kind == ChangeKind::kPromote) Promote(change.table);
-      if (change.kind == ChangeKind::kDemote) Demote(change.table, change.source);
+      if (change.kind == ChangeKind::kDemote)
+        Demote(change.table, change.source, change.source_run);
       if (change.kind == ChangeKind::kUpdate && !change.table.is_none()) BeginAlteration(change);
     }
     std::vector<TableId> updated;
@@ -165,7 +166,7 @@ class ReplicaCommit {
     if (has_files) s_.SchedulePurge(id, /*trash=*/true, unit_);
   }
 
-  void Demote(TableId id, const ReplicaSource& source) {
+  void Demote(TableId id, const ReplicaSource& source, int64_t run) {
     for (const CompactionId compaction : s_.queue.OfTable(id)) {
       if (s_.queue.Find(compaction)->state == CompactionState::kInitiated)
         s_.queue.Erase(compaction, unit_);
@@ -175,6 +176,7 @@ class ReplicaCommit {
     for (const auto& [partition, seq] : s_.registry.DroppedPartitions(id))
       Clean(id, partition, WriteId(row.next_write_id.value() - 1));
     row.properties[kReplicaProperty] = source.ToString();
+    row.properties[kReplicaRunProperty] = std::to_string(run);
     if (row.view) row.view->built_from.clear();
     s_.ReplaceTable(std::move(row), now_, unit_);
     s_.attachments.Apply(id, {{"", ReplicaAttachmentKey(source.store), ""}}, unit_);
