@@ -8,6 +8,7 @@
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/lock_wire.h"
+#include "server/duties/warehouse_roots.h"
 #include "server/monitor/health.h"
 #include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/commands/lock_commands.h"
@@ -21,6 +22,7 @@
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
@@ -246,6 +248,10 @@ absl::Status ExplainCompaction(const Dependencies& d,
 
 absl::Status CreateBackup(const Dependencies& d, Context& context) {
   if (d.archive == nullptr) return MakeError(ErrorReason::kNotSupported, "this store has no backups");
+  // Its backups would push out those of the store that was lost.
+  for (const auto& root : d.roots ? d.roots->Statuses() : std::vector<duties::RootStatus>()) {
+    if (fs::IsForeignRoot(root.problem)) return root.problem;
+  }
   // A backup copies the tables, and would lack what is only in the log.
   SKEP_RETURN_IF_ERROR(Annotate(context.call.core.StoreLag().cause,
                                 "no backup is possible while the store's tables are behind"));

@@ -99,6 +99,7 @@ class LostStore(HealthCase):
         (self.home / "store").mkdir()
         self.start_daemon()
         self.fails("the marker of another store", "sql", "CREATE TABLE u (k int)")
+        self.fails("the marker of another store", "backup")
         self.assert_found("foreign_store", "skepd restore")
 
     def test_an_empty_store_refuses_the_warehouse_until_the_advice_is_followed(self):

@@ -659,6 +659,7 @@ class FullDiskTest(DaemonTest):
         self.mount(store)
         self.mount(backups)
         self.start_daemon()
+        self.ctl("accept-warehouse", self.home / "warehouse", "--yes")
         self.ctl("backup")
         self.fill(backups)
         self.assert_backup_fails(f"the disk of {backups} is too full for a backup")
