@@ -82,6 +82,8 @@ class Emptying(SpaceCase):
         self.ctl("drop", "table", self.table, "--yes")
         self.stop_daemon()
         self.start_daemon()
+        self.assertEqual([(use["dropped"], use["files"]) for use in self.uses("show", "sizes", self.table)], [(True, "1")])
+        self.fails("run UNDROP TABLE first", "trash", "empty", self.table, "--yes")
         self.sql("UNDROP TABLE t; INSERT INTO t VALUES (1)")
         self.assertEqual([self.at(1), self.at(3)], [[[-1]], [[-1], [0], [1]]])
         self.ctl("drop", "table", self.table, "--yes")
@@ -139,7 +141,8 @@ class FullDisk(SpaceCase):
 
     def test_it_is_reported_and_freed(self):
         self.rewrite(3)
-        self.sql("CREATE TABLE u AS SELECT 1 AS k")
+        self.sql("CREATE TABLE u AS SELECT 1 AS k; CREATE TABLE gone AS SELECT 1 AS k; DROP TABLE gone")
+        wait_for(lambda: not self.place.with_name("gone").exists(), "the trash")
 
         def fill():
             run(["sh", "-c", "cat /dev/zero >> filler; touch $(seq 200)"], cwd=self.home / "warehouse")
@@ -147,6 +150,7 @@ class FullDisk(SpaceCase):
 
         wait_for(fill, "the finding")
         self.assertIn("No space left", self.try_sql("INSERT INTO t VALUES (9)").stderr)
+        self.refused("is full; free some space", "UNDROP TABLE gone")
         self.sql("DROP TABLE u")
         self.ctl("trash", "empty", "--yes")
         wait_for(lambda: not self.place.with_name("u").exists(), "the purger")

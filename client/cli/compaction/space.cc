@@ -97,6 +97,8 @@ absl::StatusOr<int> TrimAfterAsking(Run& run,
   for (const std::string& problem : reply.problems()) run.Warn("not searched: " + problem);
   if (reply.uses().empty()) WarnIfUnknown(run, request.scope().database());
   run.Say(verb + " " + TrimmedSize(reply) + " of trash");
+  if (request.has_limit_bytes() && !dry_run)
+    run.Say("the trash's limit is " + FormatBytes(request.limit_bytes()));
   const bool is_whole =
       reply.problems().empty() && std::all_of(reply.uses().begin(), reply.uses().end(), IsTrimmed);
   return is_whole ? kDone : kProblemsFound;
@@ -122,7 +124,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowSizes& options) {
       "{} in tables, {} in the trash; the trash's limit is {}",
       FormatBytes(bytes),
       FormatBytes(trash_bytes),
-      reply.has_trash_limit_bytes() ? FormatSize(reply.trash_limit_bytes()) : "not set"));
+      reply.has_trash_limit_bytes() ? FormatBytes(reply.trash_limit_bytes()) : "not set"));
   return kDone;
 }
 

@@ -34,6 +34,17 @@ std::string EncodeParameter(std::string_view text) {
   return encoded;
 }
 
+// Escapes the text, and sets what is between backquotes as code.
+std::string WithCode(std::string_view text) {
+  std::string html;
+  bool is_code = false;
+  for (const std::string_view part : SplitText(text, '`')) {
+    html += is_code ? "<code>" + Escape(part) + "</code>" : Escape(part);
+    is_code = !is_code;
+  }
+  return html;
+}
+
 }  // namespace
 
 std::string Escape(std::string_view text) {
@@ -84,8 +95,8 @@ std::string FindingsSection(const std::vector<Finding>& findings) {
     html += fmt::format("<p role=\"alert\"><b>{}</b> {}<br>{}<br>→ {}</p>\n",
                         absl::StrReplaceAll(std::string(one.check), {{"_", " "}}),
                         one.table.empty() ? "" : TableLink(one.table, one.table),
-                        Escape(one.problem),
-                        Escape(one.remedy));
+                        WithCode(one.problem),
+                        WithCode(one.remedy));
   }
   return html + (findings.empty() ? "<p>Nothing.</p>" : "") + "</section>\n";
 }

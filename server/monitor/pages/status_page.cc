@@ -91,7 +91,7 @@ std::string Storage(const Overview& overview, const Inventory& inventory) {
          fmt::format("<p>Transactional tables: {}. Trash: {}, {}. Scrub: {}.</p>\n",
                      FormatBytes(inventory.bytes),
                      FormatBytes(inventory.trash_bytes),
-                     inventory.trash_limit ? "limited to " + FormatSize(*inventory.trash_limit)
+                     inventory.trash_limit ? "limited to " + FormatBytes(*inventory.trash_limit)
                                            : "without a limit",
                      !scrub                  ? "off"
                      : scrub->due_bytes == 0 ? "up to date"

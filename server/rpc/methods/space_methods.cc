@@ -34,8 +34,10 @@ Response ResponseWithUses(const TrashKeeper::Report& report) {
     if (!use.owner.id.is_none()) wire::ToProto(use.owner.name, out.mutable_table());
     out.set_directory(wire::WireText(use.owner.directory));
     out.set_dropped(!use.owner.dropped_seq.is_none());
-    out.set_files(out.dropped() ? 0 : use.owner.recorded.files);
-    out.set_bytes(out.dropped() ? 0 : use.owner.recorded.bytes);
+    if (!out.dropped() || use.owner.stage == state::StoredTable::Stage::kDroppedInPlace) {
+      out.set_files(use.owner.recorded.files);
+      out.set_bytes(use.owner.recorded.bytes);
+    }
     out.set_trash_bytes(use.TrashBytes());
     out.set_cost(use.cost);
     out.set_obstacle(wire::WireText(use.owner.obstacle));

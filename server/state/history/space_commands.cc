@@ -21,11 +21,22 @@ std::string WhyTrashMustStay(const State::Impl& s, const TableRow& table) {
   return MessageOf(s.CheckNotSuspended(table.id));
 }
 
-// Unset unless it is in the trash or on its way there.
+// Unset unless UNDROP can bring it back.
 std::optional<StoredTable> DescribeDropped(const State::Impl& s, const DroppedTableRow& row) {
-  const bool in_trash = !row.trash_path.empty();
-  if (in_trash ? KeepsFilesInPlace(row) : !row.purge || !s.GoesToTrash(row.id)) return std::nullopt;
   using enum StoredTable::Stage;
+  if (KeepsFilesInPlace(row)) {
+    return StoredTable{
+        .id = row.id,
+        .name = row.name,
+        .stage = kDroppedInPlace,
+        .directory = row.location,
+        .partition_levels = s.registry.RowOfDropped(row.id)->schema.partition_columns.size(),
+        .recorded = s.files.TotalsOf(row.id),
+        .dropped_seq = row.dropped_seq,
+        .obstacle = "it was dropped with its files kept; run UNDROP TABLE first"};
+  }
+  const bool in_trash = !row.trash_path.empty();
+  if (!in_trash && (!row.purge || !s.GoesToTrash(row.id))) return std::nullopt;
   return StoredTable{.id = row.id,
                      .name = row.name,
                      .stage = in_trash ? kInTrash : kAwaitingTrash,
@@ -93,6 +104,8 @@ bool State::GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now 
     case StoredTable::Stage::kInTrash:
       s.registry.ExpireTrashed(table.id, unit);
       break;
+    case StoredTable::Stage::kDroppedInPlace:
+      return false;
   }
   return true;
 }

@@ -24,7 +24,7 @@ struct FileTotals {
 
 // A transactional table with files on storage.
 struct StoredTable {
-  enum class Stage { kLive, kAwaitingTrash, kInTrash };
+  enum class Stage { kLive, kAwaitingTrash, kInTrash, kDroppedInPlace };
 
   TableId id = {};
   TableName name = {};

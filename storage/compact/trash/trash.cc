@@ -361,7 +361,10 @@ absl::Status RestoreTrashedTable(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(CheckRestorable(fs, parent, batch, destination));
     SKEP_RETURN_IF_ERROR(VacateForUndrop(fs, destination));
     SKEP_RETURN_IF_ERROR(fs.RemoveFile(RestoringMarker(path)));  // a crash can leave it empty
-    SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, RestoringMarker(path), destination));
+    const absl::Status marked = fs::WriteSmallFile(fs, RestoringMarker(path), destination);
+    if (const auto error = MetadataOf(marked)["errno"]; error == "ENOSPC" || error == "EDQUOT")
+      return CannotUndrop(parent, " is full; free some space, and try again");
+    SKEP_RETURN_IF_ERROR(marked);
   }
   if (!is_gone) {
     SKEP_RETURN_IF_ERROR(fs::IsObjectStore(parent) ? FinishRename(fs, source, destination)
