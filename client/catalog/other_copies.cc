@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/replica/replica_catalog.h"
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
@@ -27,7 +28,7 @@ bool MayHaveFiles(fs::FileSystem& fs, const std::string& dir) {
 
 constexpr char kDroppedCopy[] =
     ": a dropped table or partition that may have the rows; remove it, or if it is in the trash, "
-    "wait until it expires";
+    "run `skepctl trash empty`";
 
 // Nothing says which table's rows such a directory has.
 void AddTemporary(fs::FileSystem& fs,
@@ -134,13 +135,17 @@ absl::StatusOr<OtherCopies> FindOtherCopies(Session& session,
                     other.table(),
                     table.name.ToString()));
   }
+  SKEP_ASSIGN_OR_RETURN(const bool was_promoted, HasFormerSource(session, table.name));
+  if (was_promoted)
+    copies.not_reached.push_back("the site that had " + table.name.ToString() +
+                                 " before its promotion; erase there too");
   std::set<std::string> endpoints(own.begin(), own.end());
   endpoints.insert(account.replica_endpoints().begin(), account.replica_endpoints().end());
   for (const std::string& endpoint : endpoints) {
-    copies.not_reached.push_back(
-        fmt::format("the replica of {} at {}; replicate, and then erase there too",
-                    table.name.ToString(),
-                    endpoint));
+    copies.not_reached.push_back(fmt::format(
+        "the replica of {} at {}; replicate unless it was promoted, and then erase there too",
+        table.name.ToString(),
+        endpoint));
   }
   return copies;
 }

@@ -88,7 +88,8 @@ absl::Status CheckNotReplica(const TableRow& table, std::string_view operation) 
   return TableMayNot(
       table.name,
       operation,
-      "it is a replica; do that at its source, or end the replication with `skepctl promote`");
+      "it is a replica; do that at its source, finish its failback, or end the replication "
+      "with `skepctl promote`");
 }
 
 absl::Status NoSuchPartition(const TableName& table, const std::string& partition) {

@@ -73,7 +73,21 @@ class Failback(ReplicaCase):
         self.target.refused("replica", "INSERT INTO t VALUES (5)")
         self.target.fails("has gone back already", *self.command())
         self.assert_mirrored("t", "renamed", "m")
-        self.assertIn(f"{self.database}_before_failback.t", self.ctl("erase", self.table, "--where", "k = 1", "--dry-run"))
+        self.assertIn("_before_failback.same", self.ctl("erase", f"{self.database}.renamed", "--where", "k = 1", "--dry-run"))
+
+    def test_no_advice_gives_up_what_only_the_first_site_has(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; INSERT INTO t VALUES (2)")
+        self.replicate()
+        self.promote()
+        self.assertIn("before its promotion", self.target.ctl("erase", self.table, "--where", "k = 1", "--dry-run"))
+        next(self.target.place.glob("*/bucket*")).unlink()
+        self.target.fails("look for it in the first site's tables", *self.command())
+        self.assertIn("before its promotion", self.target.try_ctl("accept-files", self.table, "--yes").stderr)
+        self.target.sql("CREATE TABLE forgotten AS SELECT 1 AS k")
+        (self.place.with_name("forgotten") / "base_0000001").mkdir(parents=True)
+        report = json.loads(self.target.ctl(*self.command()))
+        self.assertEqual(report["keptAside"][0]["ownWriteIds"], "1-2")
+        self.assertIn("forgotten belongs to no table", report["warnings"][0])
 
     def test_a_suspended_table_goes_aside_and_stops_expiring(self):
         self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d');

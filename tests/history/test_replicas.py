@@ -172,7 +172,7 @@ class Guards(ReplicaCase):
         self.target.ctl("export", self.table, self.home / "export")
         self.target.sql(f"ANALYZE TABLE t COMPUTE STATISTICS; IMPORT TABLE u FROM '{self.home}/export'; DELETE FROM u")
         self.promote()
-        self.replication_fails("was promoted; rename or drop it")
+        self.replication_fails("was promoted; rename it there")
         self.target.sql(";".join(changes))
         self.assertEqual(self.target.ids("kept"), [2, 4])
         self.assert_mirrored()

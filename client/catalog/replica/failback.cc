@@ -9,9 +9,12 @@
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/trash/past_scan.h"
 #include "storage/model/errors.h"
+#include "storage/model/file_ownership.h"
 #include "storage/model/held_properties.h"
-#include "storage/model/hive/partition_management.h"
+#include "storage/model/numbered_location.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::client {
@@ -55,9 +58,10 @@ class FailbackPlanner {
     at_first_ = *std::move(taken);
     SKEP_RETURN_IF_ERROR(at_first_.txn->Commit());
     SKEP_ASSIGN_OR_RETURN(at_first_.tables, ListReadableTablesAndViews(first_));
+    SKEP_ASSIGN_OR_RETURN(auto warnings, FindLooseEnds(with_aside));
     std::erase_if(at_first_.tables,
                   [&](const auto& one) { return !with_aside.Contains(one.name); });
-    plan_ = {at_first_.store, active.store_id()};
+    plan_ = {at_first_.store, active.store_id(), {}, std::move(warnings)};
     if (plan_.first_store == plan_.second_store) return CannotFailBack("--to names the same store");
     SKEP_RETURN_IF_ERROR(CheckPromoted());
     SKEP_RETURN_IF_ERROR(FindFormer());
@@ -66,6 +70,23 @@ class FailbackPlanner {
   }
 
  private:
+  absl::StatusOr<std::set<std::string>> FindLooseEnds(const TableChoice& with_aside) const {
+    std::set<std::string> warnings;
+    for (const TableInfo& table : at_first_.tables) {
+      for (const TableConstraint& key : table.constraints) {
+        if (with_aside.Contains(table.name) || !with_aside.Contains(key.parent)) continue;
+        warnings.insert("the foreign key " + key.name + " of " + table.name.ToString() +
+                        " follows its parent aside; drop it afterwards, and add it again");
+      }
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto at_second, ListReadableTablesAndViews(second_));
+    for (const TableInfo& table : at_second) {
+      if (table.kind == TableKind::kExternal && choice_.Contains(table.name))
+        warnings.insert(table.name.ToString() + " is external, and is not handed back");
+    }
+    return warnings;
+  }
+
   absl::Status CheckPromoted() const {
     for (const TableName& name : choice_.names) {
       const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
@@ -130,9 +151,7 @@ class FailbackPlanner {
 
   // Finds the table's predecessor. A promotion by release 0.4.0 has left only the name to go by.
   absl::Status Compare(const TableInfo& table) {
-    SKEP_ASSIGN_OR_RETURN(const auto noted,
-                          GetAttachedValues(second_, table.name, kPromotionAttachment));
-    std::optional<Promotion> promotion = Promotion::Parse(noted.empty() ? "" : noted[0]);
+    SKEP_ASSIGN_OR_RETURN(std::optional<Promotion> promotion, ReadPromotion(second_, table.name));
     if (promotion && (promotion->source.store != plan_.first_store ||
                       at_first_.HasLost(promotion->run, promotion->source.txn)))
       promotion.reset();
@@ -142,7 +161,7 @@ class FailbackPlanner {
     });
     if (former == plan_.former.end() || !IsTransactional(former->table.kind))
       return absl::OkStatus();
-    plan_.similar[table.id] = former->table.location;
+    former->successor = table.id;
     if (!promotion) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto txn, first_.Begin({.mode = TransactionMode::kReadOnly}));
     // The loss of the site may have left the table suspended.
@@ -196,15 +215,43 @@ absl::StatusOr<bool> Demote(Session& second,
 // It must not go on dropping partitions, which may have the last copy of rows.
 absl::Status PutAside(Session& first, const FailbackPlan::Former& former, const LockOptions& lock) {
   const TableInfo& table = former.table;
-  if (const auto period = table.properties.find(std::string(kPartitionRetentionProperty));
-      period != table.properties.end()) {
+  if (Properties held = table.properties; !HoldDeletingProperties(table.name, held).empty()) {
     v1::SetTablePropertiesRequest hold;
     wire::ToProto(table.name, hold.mutable_name());
-    hold.add_unset(period->first);
-    (*hold.mutable_set())[HeldPropertyName(period->first)] = period->second;
+    for (const auto& [key, value] : table.properties) {
+      if (held.contains(key)) continue;
+      hold.add_unset(key);
+      (*hold.mutable_set())[HeldPropertyName(key)] = value;
+    }
     SKEP_RETURN_IF_ERROR(first.impl().Call(std::move(hold)).status());
   }
   return first.RenameTable(table.name, former.aside, lock);
+}
+
+// Tells each copy where the first site's own rows are, so that an erasure names them. If that site
+// has lost its store, they are in a directory that no table has.
+absl::Status NotePredecessors(Session& first,
+                              fs::FileSystem& fs,
+                              const TableChoice& choice,
+                              FailbackPlan& plan) {
+  SKEP_ASSIGN_OR_RETURN(const auto tables, ListReadableTablesAndViews(first));
+  for (const TableInfo& copy : tables) {
+    const TableId source = SourceIn(plan.second_store, copy);
+    if (source.is_none() || !choice.Contains(copy.name) || !IsTransactional(copy.kind)) continue;
+    const auto former = std::ranges::find(plan.former, source, &FailbackPlan::Former::successor);
+    const std::string usual = UsualLocation(copy.location);
+    if (former != plan.former.end()) {
+      SKEP_RETURN_IF_ERROR(
+          SetAttachment(first, copy.name, kAsideAttachment, former->aside.ToString()));
+    } else if (std::ranges::count(tables, usual, &TableInfo::location) == 0 &&
+               fs.Stat(usual).ok()) {
+      SKEP_RETURN_IF_ERROR(SetAttachment(first, copy.name, kMoveAttachment, usual));
+      plan.warnings.insert(usual +
+                           " belongs to no table, and may have writes that only the first site "
+                           "had; register it under another name to look");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckMayChangeReplicas(Session& session, const ReplicationOptions& options) {
@@ -235,15 +282,22 @@ absl::StatusOr<FailbackResult> FailBack(Session& second,
   FailbackResult result;
   SKEP_ASSIGN_OR_RETURN(result.plan, PlanFailback(second, first, options.tables));
   options.is_failback = true;
-  options.similar = result.plan.similar;
+  for (const auto& one : result.plan.former) options.similar[one.successor] = one.table.location;
   for (bool was_writable = true; was_writable;) {
-    SKEP_ASSIGN_OR_RETURN(const auto round, ReplicateTables(second, first, fs, options));
-    for (const ReplicatedTable& table : round) {
+    const auto round = ReplicateTables(second, first, fs, options);
+    if (compact::IsLossOfFiles(round.status())) {
+      return CannotFailBack(std::string("before you give up a file, look for it in the first "
+                                        "site's tables, which are now in DB") +
+                            kAsideSuffix + ": " + MessageOf(round.status()));
+    }
+    SKEP_RETURN_IF_ERROR(round.status());
+    for (const ReplicatedTable& table : *round) {
       result.copied_files += table.copied_files;
       result.copied_bytes += table.copied_bytes;
     }
     SKEP_ASSIGN_OR_RETURN(was_writable, Demote(second, first, plan, options));
   }
+  SKEP_RETURN_IF_ERROR(NotePredecessors(first, fs, options.tables, result.plan));
   SKEP_ASSIGN_OR_RETURN(result.tables, PromoteReplicas(first, fs, options));
   return result;
 }

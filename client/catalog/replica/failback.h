@@ -10,8 +10,8 @@
 // At no time can a table be written on both sites, and each step can be repeated after a kill.
 
 #include <cstdint>
-#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,14 +24,15 @@ struct FailbackPlan {
   struct Former {
     TableInfo table;
     TableName aside;  // its name afterwards
-    // The commits that the second site never received. Unset if no promoted table says which it
-    // has.
+    // The commits that the second site lacks, or may have lost. Unset if no promoted table says
+    // which it has.
     std::optional<IdSet> own_write_ids = {};
+    TableId successor = {};  // on the second site
   };
   uint64_t first_store = 0;
   uint64_t second_store = 0;
   std::vector<Former> former = {};
-  std::map<TableId, std::string> similar = {};  // as in ReplicationOptions
+  std::set<std::string> warnings = {};  // of what does not follow the tables
 };
 
 // Changes nothing. Errors: kOperationNotAllowed unless `second` has the promoted tables.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/catalog/replica/staging_area.h"
+#include "client/session/definitions.h"
 #include "client/session/readable_tables.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
@@ -48,6 +49,19 @@ absl::StatusOr<std::vector<TableInfo>> ListTablesAndViews(Session& session,
 absl::StatusOr<std::vector<TableInfo>> ListReadableTablesAndViews(Session& session) {
   return ListReadable(session,
                       [&](const std::string& name) { return ListTablesAndViews(session, name); });
+}
+
+absl::StatusOr<std::optional<Promotion>> ReadPromotion(Session& session, const TableName& table) {
+  SKEP_ASSIGN_OR_RETURN(const auto noted, GetAttachedValues(session, table, kPromotionAttachment));
+  return Promotion::Parse(noted.empty() ? "" : noted[0]);
+}
+
+absl::StatusOr<bool> HasFormerSource(Session& session, const TableName& table) {
+  SKEP_ASSIGN_OR_RETURN(const std::optional<Promotion> promotion, ReadPromotion(session, table));
+  if (!promotion) return false;
+  const std::string key = ReplicaAttachmentKey(promotion->source.store);
+  SKEP_ASSIGN_OR_RETURN(const auto replicas, GetAttachedValues(session, table, key));
+  return replicas.empty();
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> BeginReplication(

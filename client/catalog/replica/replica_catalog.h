@@ -16,6 +16,7 @@
 #include "client/session/transaction_core.h"
 #include "skep/session.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/replica_source.h"
 
 #include "proto/skep/v1/replica.pb.h"
 
@@ -33,6 +34,11 @@ struct TableChoice {
 absl::StatusOr<std::vector<TableInfo>> ListTablesAndViews(Session& session,
                                                           const std::string& database);
 absl::StatusOr<std::vector<TableInfo>> ListReadableTablesAndViews(Session& session);
+
+// Unset if the table was never promoted, or only by release 0.4.0.
+absl::StatusOr<std::optional<Promotion>> ReadPromotion(Session& session, const TableName& table);
+// Whether the table was promoted, and its former source has not become its replica.
+absl::StatusOr<bool> HasFormerSource(Session& session, const TableName& table);
 
 // A transaction beside which no other replicates or promotes tables of these databases. It is
 // younger than all that have done so.

@@ -134,7 +134,7 @@ void WarnOfHolds(Run& run, client::TableInfo& promoted) {
 std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
   std::string text;
   reply["keptAside"] = Json::array();
-  for (const auto& [table, aside, own] : plan.former) {
+  for (const auto& [table, aside, own, successor] : plan.former) {
     Json& entry = reply["keptAside"].emplace_back(
         Json{{"table", aside.ToString()}, {"ownWriteIds", nullptr}});
     std::string what = table.view ? "a view" : "it may have writes that only the first site has";
@@ -144,10 +144,14 @@ std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
                                          : fmt::format("{}-{}", range.first, range.last);
       });
       entry["ownWriteIds"] = ids;
-      what = ids.empty() ? "all its writes were replicated" : "only it has the write ids " + ids;
+      what = ids.empty() ? "all its writes were replicated"
+                         : "it may have the only copy of the write ids " + ids;
     }
     text += fmt::format("aside       {}: {}\n", aside.ToString(), what);
   }
+  reply["warnings"] = plan.warnings;
+  for (const std::string& warning : plan.warnings)
+    text += "warning     " + Printable(warning) + "\n";
   return text;
 }
 

@@ -1,5 +1,6 @@
 #include "client/cli/files/file_auditor.h"
 
+#include "client/catalog/replica/replica_catalog.h"
 #include "client/cli/arguments/resource.h"
 #include "client/session/definitions.h"
 #include "storage/base/status_macros.h"
@@ -37,8 +38,10 @@ absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Accept(const TableName& tabl
 
 absl::StatusOr<std::string> FileAuditor::AdviseOnReplicas(const TableName& table) {
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run_->session());
-  SKEP_ASSIGN_OR_RETURN(const auto endpoints,
+  SKEP_ASSIGN_OR_RETURN(auto endpoints,
                         client::GetAttachedValues(*session, table, kReplicaAttachment));
+  SKEP_ASSIGN_OR_RETURN(const bool was_promoted, client::HasFormerSource(*session, table));
+  if (was_promoted) endpoints.emplace_back("the site that had the table before its promotion");
   return AdviceOnReplicas(endpoints);
 }
 

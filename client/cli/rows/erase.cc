@@ -291,7 +291,7 @@ class EraseJob {
     }
     copies.push_back(
         fmt::format("the least and greatest values of former statistics, and the names of dropped "
-                    "partitions, in the daemon's logs{}",
+                    "partitions, in the daemon's log, the store's log files{}",
                     status_.has_last_backup_time() ? ", backups and archive" : ""));
     copies.emplace_back(
         "backups and snapshots of the warehouse, exports, the sources of ingests, and the "

@@ -10,6 +10,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/history/read_properties.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 namespace {
@@ -97,6 +98,11 @@ void State::Impl::KeepFormerDefinition(const TableRow& changed, Now now, Unit& u
 }
 
 void State::Impl::RestartHistory(TableId table, Now now, Unit& unit) {
+  // Its former source may now have the last copy of any write.
+  if (auto promotion = Promotion::Parse(attachments.Find(table, "", kPromotionAttachment))) {
+    promotion->received = {};
+    attachments.Apply(table, {{"", kPromotionAttachment, promotion->ToString()}}, unit);
+  }
   history.AddVersion(
       table, {.time = now.wall, .seq = unit.seq(), .op = VersionOp::kAcceptFiles}, unit.effects());
   history.Restart(table, now.wall, unit.effects());

@@ -48,10 +48,12 @@ std::vector<RowPlaceEntry> RowPlacesOf(const State::Impl& s, const std::string& 
   return entries;
 }
 
-std::vector<std::string> RejectTablesOf(const State::Impl& s, TableId table) {
+std::vector<std::string> AttachedTablesOf(const State::Impl& s, TableId table) {
   std::vector<std::string> names;
-  for (const Attachment& one : s.attachments.WithPrefix(table, "", kRejectTableAttachment)) {
-    if (const auto name = ParseTableName(one.value); name.ok()) names.push_back(name->ToString());
+  for (const char* prefix : {kRejectTableAttachment, kAsideAttachment}) {
+    for (const Attachment& one : s.attachments.WithPrefix(table, "", prefix)) {
+      if (const auto name = ParseTableName(one.value); name.ok()) names.push_back(name->ToString());
+    }
   }
   return names;
 }
@@ -101,7 +103,7 @@ class CopyFinder {
   LeftCopies Find() && {
     names_[table_.name.ToString()] = kAlways;
     Follow(RowPlace::kFormerName);
-    for (const std::string& name : RejectTablesOf(s_, table_.id)) names_[name] = kAlways;
+    for (const std::string& name : AttachedTablesOf(s_, table_.id)) names_[name] = kAlways;
     Follow(RowPlace::kNextName);
     for (const std::string& location : PlacesOfMoves(s_, table_))
       AddDirectory(location, copies_.moved);
@@ -276,7 +278,7 @@ void NoteDrop(State::Impl& s, const TableRow& table, Unit& unit) {
     NoteRowPlace(s, table.name, RowPlace::kMove, location, unit);
   for (const Attachment& replica : s.attachments.WithPrefix(table.id, "", kReplicaAttachment))
     NoteRowPlace(s, table.name, RowPlace::kReplica, replica.value, unit);
-  for (const std::string& name : RejectTablesOf(s, table.id))
+  for (const std::string& name : AttachedTablesOf(s, table.id))
     NoteRowPlace(s, table.name, RowPlace::kNextName, name, unit);
   if (!table.view) return;
   for (const TableVersion& source : table.view->built_from) {
