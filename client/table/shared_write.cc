@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "client/table/local_tables.h"
+#include "client/table/private_tables.h"
 #include "client/table/table_json.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
@@ -21,10 +21,10 @@ constexpr char kTicketKind[] = "skepWrite";
 constexpr char kResultKind[] = "skepTask";
 
 // Plays the server for a task's one statement.
-class TaskTransaction final : public LocalTables {
+class TaskTransaction final : public PrivateTables {
  public:
   TaskTransaction(WriteStatement write, std::string user, EvaluatorFactory evaluator_factory)
-      : LocalTables(evaluator_factory), write_(std::move(write)), user_(std::move(user)) {
+      : PrivateTables(evaluator_factory), write_(std::move(write)), user_(std::move(user)) {
     Add(write_.table);
   }
 

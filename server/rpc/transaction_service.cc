@@ -37,7 +37,7 @@ absl::Status Get(const v1::GetTransactionRequest& request,
       wire::SourceFromProto(
           request.replication_policy(), request.source_txn_id(), request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(const state::TxnInfo info,
-                        source ? context.state.GetReplica(*source, context.now)
+                        source ? context.state.GetReplicatedTxn(*source, context.now)
                                : context.state.GetTxn(TxnId(request.txn_id()), context.now));
   wire::ToProto(info, response->mutable_transaction());
   return absl::OkStatus();

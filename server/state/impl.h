@@ -33,7 +33,7 @@
 #include "server/state/transactions/live_snapshots.h"
 #include "server/state/transactions/open_limit.h"
 #include "server/state/transactions/recent_commits.h"
-#include "server/state/transactions/replicas.h"
+#include "server/state/transactions/replicated_txns.h"
 #include "server/state/transactions/txn_table.h"
 #include "server/state/transactions/write_ids.h"
 #include "server/state/transactions/write_marks.h"
@@ -57,7 +57,7 @@ struct State::Impl {
   // Before whatever refers to them.
   Clients clients;
   TxnTable txns;
-  Replicas replicas;
+  ReplicatedTxns replicated_txns;
   WriteIds write_ids;
   WriteMarks marks;
   RecentCommits recent_commits;
@@ -140,10 +140,10 @@ struct State::Impl {
 
   OpenTxn& OpenOne(TxnFacts row, Pins::Reach reach, Now now, Unit& unit);
   // REPL_CREATED (replication_commands.cc): `row` is what each of them has.
-  absl::StatusOr<OpenedTxns> OpenReplicas(const SourceTxns& sources,
-                                          const TxnFacts& row,
-                                          Now now,
-                                          Unit& unit);
+  absl::StatusOr<OpenedTxns> OpenReplicatedTxns(const SourceTxns& sources,
+                                                const TxnFacts& row,
+                                                Now now,
+                                                Unit& unit);
   AbortedTxns AbortByFilter(const AbortTxns& command, Now now, Unit& unit);
   void AddComponent(OpenTxn& txn, ComponentRow row, Unit& unit);
   TxnInfo InfoOf(const OpenTxn& txn, Now now) const;

@@ -15,7 +15,7 @@ namespace {
 
 void LoadTxns(State::Impl& s, const StoredState& stored, Now now) {
   s.txns.Load(stored, s.clients);
-  s.replicas.Load(stored);
+  s.replicated_txns.Load(stored);
   for (const auto& [id, row] : stored.txns) {
     OpenTxn& txn = *s.txns.Find(id);
     txn.last_heartbeat = now.wall;

@@ -145,7 +145,7 @@ class State {
   // No id below `first` is given out any more (OPN-14). Errors: kInvalidRequest.
   absl::Status SeedTxnIds(TxnId first, Now now, Unit& unit);
   // The open transaction that stands for another server's (RPL-2). Errors: kNoSuchTxn.
-  absl::StatusOr<TxnInfo> GetReplica(const CommitTxn::Source& source, Now now) const;
+  absl::StatusOr<TxnInfo> GetReplicatedTxn(const CommitTxn::Source& source, Now now) const;
   // A fresh snapshot for a transaction that was given no list and no write id and holds EXCL_WRITE
   //
   // `instead_of`: only in place of this one; where the transaction has another by now, that one is

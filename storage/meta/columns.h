@@ -54,7 +54,7 @@ void Columns(Io& io, Row& row) {
   io("abort_only", row.abort_only);
 }
 
-template <class Io, RowOf<ReplicaRow> Row>
+template <class Io, RowOf<ReplicatedTxnRow> Row>
 void Columns(Io& io, Row& row) {
   io("policy", row.policy);
   io("source_txn_id", row.source);
@@ -338,7 +338,7 @@ template <class Io, RowOf<EraseTxn> Erase>
 void Columns(Io& io, Erase& erase) {
   io("txn_id", erase.id);
 }
-template <class Io, RowOf<EraseReplica> Erase>
+template <class Io, RowOf<EraseReplicatedTxn> Erase>
 void Columns(Io& io, Erase& erase) {
   io("policy", erase.policy);
   io("source_txn_id", erase.source);

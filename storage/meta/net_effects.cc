@@ -125,7 +125,7 @@ class BackwardWalk {
     return First({Kind::kCompaction, e.row->id.value()});
   }
   bool operator()(const Put<RequestRow>& e) { return First({Kind::kRequest, e.row.slot}); }
-  bool operator()(const Put<ReplicaRow>& e) {
+  bool operator()(const Put<ReplicatedTxnRow>& e) {
     return First({Kind::kReplica, e.row.source.value(), 0, 0, e.row.policy});
   }
 
@@ -161,7 +161,7 @@ class BackwardWalk {
   bool operator()(const EraseTxn& e) {
     return First({Kind::kTxn, e.id.value()}) && e.id <= stored_.txn;
   }
-  bool operator()(const EraseReplica& e) {
+  bool operator()(const EraseReplicatedTxn& e) {
     return First({Kind::kReplica, e.source.value(), 0, 0, e.policy});
   }
   bool operator()(const EraseViewLock& e) { return First(KeyOf(e.view)); }

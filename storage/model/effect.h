@@ -27,7 +27,7 @@ struct Put {  // insert or replace by key
 struct EraseTxn {
   TxnId id;
 };
-struct EraseReplica {
+struct EraseReplicatedTxn {
   std::string policy;
   TxnId source;
 };
@@ -118,7 +118,7 @@ using Effect = std::variant<Put<CounterRow>,
                             Put<LockRow>,
                             Put<CompactionRow>,
                             Put<RequestRow>,
-                            Put<ReplicaRow>,
+                            Put<ReplicatedTxnRow>,
                             Put<TableChangeRow>,
                             Put<ViewLockRow>,
                             EraseTxn,
@@ -134,7 +134,7 @@ using Effect = std::variant<Put<CounterRow>,
                             EraseLock,
                             EraseCompaction,
                             ForgetResolved,
-                            EraseReplica,
+                            EraseReplicatedTxn,
                             EraseViewLock,
                             Put<DatabaseRow>,
                             EraseDatabase,

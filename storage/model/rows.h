@@ -55,11 +55,11 @@ struct TxnRow {
 };
 
 // An open transaction that stands for one of another server (OPN-11). Key: policy, source.
-struct ReplicaRow {
+struct ReplicatedTxnRow {
   std::string policy;
   TxnId source;  // there
   TxnId txn;     // here
-  friend bool operator==(const ReplicaRow&, const ReplicaRow&) = default;
+  friend bool operator==(const ReplicatedTxnRow&, const ReplicatedTxnRow&) = default;
 };
 
 // An ended transaction, kept until no live snapshot is older than `end_seq`: such snapshots still

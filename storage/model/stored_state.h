@@ -16,7 +16,7 @@ namespace skep {
 struct StoredState {
   CounterRow counters;
   std::map<TxnId, TxnRow> txns;
-  std::map<std::pair<std::string, TxnId>, ReplicaRow> replicas;  // by policy, source
+  std::map<std::pair<std::string, TxnId>, ReplicatedTxnRow> replicas;  // by policy, source
   std::map<std::pair<CommitSeq, TxnId>, ResolvedTxnRow> resolved_txns;
   absl::btree_map<TxnId, AbortedTxnsRow> aborted_txns;  // by first; may be very many
   std::map<std::string, DatabaseRow> databases;

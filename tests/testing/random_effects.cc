@@ -248,7 +248,7 @@ Effect RandomEffects::NextPut(int kind) {
     case 12:
       return Put<CompactionRow>{Compaction()};
     case 13:
-      return Put<ReplicaRow>{{Text(), NextId<TxnId>(), NextId<TxnId>()}};
+      return Put<ReplicatedTxnRow>{{Text(), NextId<TxnId>(), NextId<TxnId>()}};
     case 14:
       return Put<TableChangeRow>{{NextId<TableId>(), seq(), seq()}};
     case 15:
@@ -306,7 +306,7 @@ Effect RandomEffects::NextErase(int kind) {
     case 11:
       return EraseCompaction{NextId<CompactionId>()};
     case 12:
-      return EraseReplica{Text(), NextId<TxnId>()};
+      return EraseReplicatedTxn{Text(), NextId<TxnId>()};
     case 13:
       return EraseViewLock{Name()};
     case 14:

@@ -128,7 +128,7 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   stand_in.kind = TableKind::kInsertOnly;
   stand_in.location = fs::JoinPath(staging_, "new");
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(stand_in.location));
-  auto local = std::make_shared<client::LocalTables>(OpenConstraintEvaluator);
+  auto local = std::make_shared<client::PrivateTables>(OpenConstraintEvaluator);
   local->Add(std::move(stand_in));
   return local;
 }

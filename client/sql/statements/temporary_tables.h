@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "client/sql/constraint_evaluator.h"
-#include "client/table/local_tables.h"
+#include "client/table/private_tables.h"
 #include "storage/fs/file_system.h"
 #include "storage/table/rows/row_spool.h"
 
@@ -19,12 +19,12 @@ class TemporaryTables {
   // Gives it a location unless it is external. The name must be free.
   absl::Status Create(client::TableInfo table);
   absl::Status Drop(const TableName& name);
-  const std::shared_ptr<client::LocalTables>& tables() const { return tables_; }
+  const std::shared_ptr<client::PrivateTables>& tables() const { return tables_; }
 
  private:
   fs::FileSystem& fs_;
-  const std::shared_ptr<client::LocalTables> tables_ =
-      std::make_shared<client::LocalTables>(OpenConstraintEvaluator);
+  const std::shared_ptr<client::PrivateTables> tables_ =
+      std::make_shared<client::PrivateTables>(OpenConstraintEvaluator);
   table::ScratchDirectory directory_;
   int64_t created_ = 0;
 };

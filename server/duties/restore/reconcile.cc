@@ -205,7 +205,7 @@ class Reconciler {
       if (!row.txn.is_none()) Add(EraseWriteId{row.table, row.write_id});
     }
     for (const auto& [key, replica] : known_.replicas)
-      Add(EraseReplica{replica.policy, replica.source});
+      Add(EraseReplicatedTxn{replica.policy, replica.source});
     for (const auto& [view, lock] : known_.view_locks) Add(EraseViewLock{view});
     for (const auto& [id, txn] : known_.txns) {
       Add(EraseComponents{id});

@@ -410,7 +410,7 @@ std::vector<PartitionCheck> State::PartitionChecks(const CommitTxn& command) con
   const Impl& s = *impl_;
   const auto& source = command.source;
   const OpenTxn* txn = s.txns.Find(
-      source ? s.replicas.Find(source->policy, source->txn).value_or(TxnId()) : command.txn);
+      source ? s.replicated_txns.Find(source->policy, source->txn).value_or(TxnId()) : command.txn);
   if (txn == nullptr || NamesOnlyListedPartitions(s.registry, *txn, command)) return {};
   const auto declared = ResolveDeclared(s, *txn, command.write_set);
   if (!declared.ok()) return {};  // Commit reports the error
@@ -424,7 +424,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   s.EndBypasses(now, unit);
   TxnId id = command.txn;
   if (command.source) {
-    const auto replica = s.replicas.Find(command.source->policy, command.source->txn);
+    const auto replica = s.replicated_txns.Find(command.source->policy, command.source->txn);
     if (!replica) return CommittedTxn{{}, true};  // idempotent (CMT-2)
     id = *replica;
   }

@@ -123,7 +123,7 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
   const bool stays_pinned = ending.by == EndedBy::kServer && compaction.is_none();
   txn_leases.Drop(id);
   txns.End(id, cause, std::chrono::milliseconds(stays_pinned ? row.timeout_ms : 0), unit);
-  replicas.End(id, unit);
+  replicated_txns.End(id, unit);
   view_locks.End(id, unit);
   limit.Ended(row.client->user);
   if (ending.by == EndedBy::kServer) {

@@ -38,14 +38,14 @@ absl::Status CheckConsecutive(const std::vector<std::pair<TxnId, WriteId>>& sour
 
 }  // namespace
 
-absl::StatusOr<OpenedTxns> State::Impl::OpenReplicas(const SourceTxns& sources,
-                                                     const TxnFacts& row,
-                                                     Now now,
-                                                     Unit& unit) {
+absl::StatusOr<OpenedTxns> State::Impl::OpenReplicatedTxns(const SourceTxns& sources,
+                                                           const TxnFacts& row,
+                                                           Now now,
+                                                           Unit& unit) {
   OpenedTxns opened;
   opened.timeout = std::chrono::milliseconds(row.timeout_ms);
   for (TxnId source : sources.txns) {
-    if (const auto txn = replicas.Find(sources.policy, source)) {
+    if (const auto txn = replicated_txns.Find(sources.policy, source)) {
       opened.replicated.emplace_back(source, *txn);
       opened.snapshot_seq = txns.Find(*txn)->row.snapshot_seq;
     }
@@ -63,7 +63,7 @@ absl::StatusOr<OpenedTxns> State::Impl::OpenReplicas(const SourceTxns& sources,
                                                  : Pins::Reach::kAllUntilNamed;
   for (TxnId source : sources.txns) {
     const TxnId txn = OpenOne(each, reach, now, unit).row.id;
-    replicas.Add({sources.policy, source, txn}, unit);
+    replicated_txns.Add({sources.policy, source, txn}, unit);
     opened.replicated.emplace_back(source, txn);
   }
   return opened;
@@ -100,7 +100,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
   AllocatedWriteIds answer;
   std::vector<std::pair<TxnId, WriteId>> wanted;
   for (const auto& [source, write_id] : sources) {
-    const auto txn = s.replicas.Find(command.policy, source);
+    const auto txn = s.replicated_txns.Find(command.policy, source);
     if (!txn) return AllocatedWriteIds{};  // WID-10
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* open, s.Use(*txn, now, unit));
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(open->row, command.table));

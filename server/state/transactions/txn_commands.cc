@@ -113,7 +113,7 @@ absl::StatusOr<OpenedTxns> State::Open(const OpenTxns& command, Now now, Unit& u
   row.timeout_ms = command.timeout.value_or(own_timeout).count();
   row.from_batch = command.count > 1;
   row.keep_all_pinned = command.keep_all_pinned;
-  if (command.sources) return s.OpenReplicas(*command.sources, row, now, unit);
+  if (command.sources) return s.OpenReplicatedTxns(*command.sources, row, now, unit);
   SKEP_RETURN_IF_ERROR(s.limit.Admit(command.user, command.count));
   OpenedTxns opened{
       s.txns.next(), command.count, unit.seq(), std::chrono::milliseconds(row.timeout_ms), {}};
@@ -155,7 +155,7 @@ absl::StatusOr<AbortedTxns> State::Abort(const AbortTxns& command, Now now, Unit
   AbortedTxns answer;
   if (command.sources) {
     for (TxnId source : command.sources->txns) {
-      const auto txn = s.replicas.Find(command.sources->policy, source);
+      const auto txn = s.replicated_txns.Find(command.sources->policy, source);
       if (!txn) continue;  // idempotent: also for what never came here (ABT-4)
       SKEP_RETURN_IF_ERROR(AbortOne(*txn, AbortCause::kReplication, now, unit));
       answer.aborted.push_back(*txn);

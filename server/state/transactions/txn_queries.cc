@@ -42,7 +42,7 @@ TxnInfo State::Impl::InfoOf(const OpenTxn& txn, Now now) const {
     if (const TableRow* row = registry.Find(id)) info.tables.push_back(row->name);
   }
   info.locks = lock_table.LocksOf(LockOwner::OfTxn(txn.row.id));
-  if (const ReplicaRow* replica = replicas.Of(txn.row.id)) {
+  if (const ReplicatedTxnRow* replica = replicated_txns.Of(txn.row.id)) {
     info.stands_for = CommitTxn::Source{replica->policy, replica->source};
   }
   return info;
@@ -66,8 +66,8 @@ std::optional<State::Owner> State::OwnerOf(TxnId txn) const {
   return Owner{open->row.client->user, open->row.type == TxnType::kCompaction};
 }
 
-absl::StatusOr<TxnInfo> State::GetReplica(const CommitTxn::Source& source, Now now) const {
-  const auto txn = impl_->replicas.Find(source.policy, source.txn);
+absl::StatusOr<TxnInfo> State::GetReplicatedTxn(const CommitTxn::Source& source, Now now) const {
+  const auto txn = impl_->replicated_txns.Find(source.policy, source.txn);
   if (txn) return GetTxn(*txn, now);
   return MakeError(ErrorReason::kNoSuchTxn,
                    fmt::format("no open transaction replicates transaction {} of {}; it may have "
@@ -98,7 +98,7 @@ std::vector<TxnInfo> State::Txns(const ListTxns& command, Now now) const {
          ++it) {
       if (!command.user.empty() && it->second.row.client->user != command.user) continue;
       if (!command.policy.empty()) {
-        const ReplicaRow* replica = s.replicas.Of(it->first);
+        const ReplicatedTxnRow* replica = s.replicated_txns.Of(it->first);
         if (replica == nullptr || replica->policy != command.policy) continue;
       }
       if (command.table && !Writes(it->second, *command.table)) continue;

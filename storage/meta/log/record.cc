@@ -54,7 +54,7 @@ inline constexpr uint8_t kTagOf<Put<CompactionRow>> = 14;
 template <>
 inline constexpr uint8_t kTagOf<Put<RequestRow>> = 15;
 template <>
-inline constexpr uint8_t kTagOf<Put<ReplicaRow>> = 16;
+inline constexpr uint8_t kTagOf<Put<ReplicatedTxnRow>> = 16;
 template <>
 inline constexpr uint8_t kTagOf<Put<TableChangeRow>> = 17;
 template <>
@@ -100,7 +100,7 @@ inline constexpr uint8_t kTagOf<EraseCompaction> = 44;
 template <>
 inline constexpr uint8_t kTagOf<ForgetResolved> = 45;
 template <>
-inline constexpr uint8_t kTagOf<EraseReplica> = 46;
+inline constexpr uint8_t kTagOf<EraseReplicatedTxn> = 46;
 template <>
 inline constexpr uint8_t kTagOf<EraseViewLock> = 47;
 template <>

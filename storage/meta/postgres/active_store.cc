@@ -92,7 +92,7 @@ ActiveStore::~ActiveStore() {
 }
 
 absl::StatusOr<StoredState> ActiveStore::Load() {
-  SKEP_ASSIGN_OR_RETURN(StateCopy copy, member_.replica().Copy());
+  SKEP_ASSIGN_OR_RETURN(StateCopy copy, member_.cached_state().Copy());
   return std::move(copy.state);
 }
 
@@ -105,7 +105,7 @@ absl::Status ActiveStore::Append(const Effects& effects) {
   if (status.ok()) {
     seq_ = seq;
     chain_ = ChainAfter(record);
-    member_.replica().Push(std::string(record));
+    member_.cached_state().Push(std::string(record));
     status = lease_->Check();
   }
   if (status.ok() || ReasonOf(status) == ErrorReason::kStoreFull) return status;
@@ -208,7 +208,7 @@ void ActiveStore::Maintain(const std::stop_token& stop) {
   Connection reports(options_.url, options_.lease / 2);
   for (; !stop.stop_requested(); clock_.SleepFor(kMaintenanceInterval, stop)) {
     member_.Report(reports).IgnoreError();  // the renewals report an outage
-    const auto checkpoint = member_.replica().CheckpointIfDue(options_.checkpoint_log_bytes);
+    const auto checkpoint = member_.cached_state().CheckpointIfDue(options_.checkpoint_log_bytes);
     absl::Status status = checkpoint.status();
     if (checkpoint.ok() && checkpoint->has_value()) {
       Connection connection(options_.url, kBackgroundTimeout);

@@ -70,18 +70,18 @@ class Backend final : public StoreBackend {
 
   absl::StatusOr<std::vector<std::string>> Check(CheckDepth) const override {
     Connection connection(options().url, kBackgroundTimeout);
-    Replica replica;
-    SKEP_ASSIGN_OR_RETURN(const Head head, replica.CatchUp(connection));
-    SKEP_ASSIGN_OR_RETURN(const StateCopy copy, replica.Copy());
+    CachedState cached_state;
+    SKEP_ASSIGN_OR_RETURN(const Head head, cached_state.CatchUp(connection));
+    SKEP_ASSIGN_OR_RETURN(const StateCopy copy, cached_state.Copy());
     std::vector<std::string> findings = CheckInvariants(copy.state);
     if (!head.halted.empty()) findings.push_back(head.halted);
     return findings;
   }
 
   absl::StatusOr<Backup> BackUp(const BackupRequest& request) const override {
-    SKEP_ASSIGN_OR_RETURN(const StateCopy copy, member_->replica().Copy());
+    SKEP_ASSIGN_OR_RETURN(const StateCopy copy, member_->cached_state().Copy());
     BackupRequest of_copy = request;
-    of_copy.seq = copy.state.counters.seq;  // the replica has all that was acknowledged
+    of_copy.seq = copy.state.counters.seq;  // the cache has all that was acknowledged
     return BackUpState(options().local.tables, copy, of_copy);
   }
 

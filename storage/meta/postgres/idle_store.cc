@@ -50,9 +50,9 @@ absl::StatusOr<std::unique_ptr<IdleStore>> IdleStore::Open(const Options& option
 
 absl::StatusOr<StateCopy> IdleStore::Load() {
   if (!head_) return absl::NotFoundError("the database of store.url holds no store");
-  Replica replica;
-  SKEP_RETURN_IF_ERROR(replica.CatchUp(connection_).status());
-  return replica.Copy();
+  CachedState cached_state;
+  SKEP_RETURN_IF_ERROR(cached_state.CatchUp(connection_).status());
+  return cached_state.Copy();
 }
 
 absl::Status IdleStore::Lock() {

@@ -5,8 +5,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/meta/postgres/cached_state.h"
 #include "storage/meta/postgres/options.h"
-#include "storage/meta/postgres/replica.h"
 
 namespace skep::meta::postgres {
 

@@ -120,7 +120,7 @@ absl::Status Member::Halt(const Position& seen) {
   if (!WentBack(seen, head.position) && head.position.generation != seen.generation)
     return MakeError(ErrorReason::kStoreBusy, "the store is being restored");
   std::string remedy = "`skepd restore --current`";
-  if (const absl::StatusOr<StateCopy> copy = replica_.Copy(); copy.ok()) {
+  if (const absl::StatusOr<StateCopy> copy = cached_state_.Copy(); copy.ok()) {
     const BackupRequest request{.directory = options_.backup_directory, .now = clock_.Now()};
     const absl::StatusOr<Backup> backup = BackUpState(options_.local.tables, *copy, request);
     if (backup.ok()) {
@@ -143,8 +143,8 @@ absl::Status Member::Halt(const Position& seen) {
 }
 
 absl::StatusOr<Head> Member::Follow() {
-  absl::StatusOr<Head> head = replica_.CatchUp(connection_);
-  if (absl::IsOutOfRange(head.status())) return Halt(replica_.position().value_or(Position()));
+  absl::StatusOr<Head> head = cached_state_.CatchUp(connection_);
+  if (absl::IsOutOfRange(head.status())) return Halt(cached_state_.position().value_or(Position()));
   if (head.ok() && !head->halted.empty()) return HaltedError(*head);
   return head;
 }
@@ -243,7 +243,7 @@ absl::StatusOr<std::unique_ptr<MetaStore>> Member::TakeOver(const Head& head) {
 
 absl::Status Member::Report(Connection& connection) {
   SavePosition();
-  const int64_t seq = replica_.position().value_or(Position()).seq;
+  const int64_t seq = cached_state_.position().value_or(Position()).seq;
   SKEP_ASSIGN_OR_RETURN(const Rows rows,
                         connection.Run(kReport,
                                        {options_.name,
@@ -288,7 +288,7 @@ absl::Status Member::Report(Connection& connection) {
 }
 
 void Member::SavePosition() {
-  const std::optional<Position> position = replica_.position();
+  const std::optional<Position> position = cached_state_.position();
   if (!position || position == saved_) return;
   const absl::Status status = WritePositionFile(options_.local.tables.path, *position);
   if (status.ok()) saved_ = position;

@@ -13,14 +13,14 @@
 #include "storage/base/random.h"
 #include "storage/meta/failover.h"
 #include "storage/meta/meta_store.h"
+#include "storage/meta/postgres/cached_state.h"
 #include "storage/meta/postgres/options.h"
-#include "storage/meta/postgres/replica.h"
 
 namespace skep::meta::postgres {
 
 // One of the daemons that share a store. As a standby it follows the log and watches the lease.
-// status(), replica() and IsRestoreUnreviewed() are thread-safe. The rest belongs to the thread
-// that calls Poll, and while this daemon is active, to its ActiveStore.
+// status(), cached_state() and IsRestoreUnreviewed() are thread-safe. The rest belongs to the
+// thread that calls Poll, and while this daemon is active, to its ActiveStore.
 class Member {
  public:
   explicit Member(Options options);
@@ -39,7 +39,7 @@ class Member {
   bool IsRestoreUnreviewed();
   void SetActive(bool active) ABSL_LOCKS_EXCLUDED(mutex_);
   Connection& connection() { return connection_; }
-  Replica& replica() { return replica_; }
+  CachedState& cached_state() { return cached_state_; }
   const Options& options() const { return options_; }
 
  private:
@@ -56,7 +56,7 @@ class Member {
 
   const Options options_;
   Connection connection_;
-  Replica replica_;
+  CachedState cached_state_;
   SystemClock clock_;
   LeaseWatch watch_{clock_};
   const int64_t process_ = static_cast<int64_t>(SystemRandom().NextUint64());

@@ -16,7 +16,7 @@ inline constexpr std::string_view kTableOf<CounterRow> = "counters";
 template <>
 inline constexpr std::string_view kTableOf<TxnRow> = "open_transactions";
 template <>
-inline constexpr std::string_view kTableOf<ReplicaRow> = "replicated_transactions";
+inline constexpr std::string_view kTableOf<ReplicatedTxnRow> = "replicated_transactions";
 template <>
 inline constexpr std::string_view kTableOf<ResolvedTxnRow> = "ended_transactions";
 template <>

@@ -47,8 +47,8 @@ std::vector<std::string> DeleteFrom(std::initializer_list<std::string_view> tabl
 std::vector<std::string> SqlOf(const EraseTxn&) {
   return DeleteFrom({kTableOf<TxnRow>}, "txn_id = ?1");
 }
-std::vector<std::string> SqlOf(const EraseReplica&) {
-  return DeleteFrom({kTableOf<ReplicaRow>}, "policy = ?1 AND source_txn_id = ?2");
+std::vector<std::string> SqlOf(const EraseReplicatedTxn&) {
+  return DeleteFrom({kTableOf<ReplicatedTxnRow>}, "policy = ?1 AND source_txn_id = ?2");
 }
 std::vector<std::string> SqlOf(const EraseViewLock&) {
   return DeleteFrom({kTableOf<ViewLockRow>}, "database_name = ?1 AND view_name = ?2");

@@ -65,7 +65,7 @@ class ReplicationTest : public ::testing::Test {
     });
   }
   bool Stands(int64_t source) {
-    return server_.state().GetReplica({"p", TxnId(source)}, server_.now()).ok();
+    return server_.state().GetReplicatedTxn({"p", TxnId(source)}, server_.now()).ok();
   }
 
   Server server_;
@@ -77,7 +77,7 @@ TEST_F(ReplicationTest, OpensOneTransactionForEachSource) {  // OPN-11, TYP-4, R
   ASSERT_THAT(opened, IsOk());
   EXPECT_EQ(opened->replicated, (Pairs{{TxnId(7), own.Next()}, {TxnId(9), own.Next().Next()}}));
   EXPECT_EQ(opened->timeout, std::chrono::hours(24 * 11)) << "TMO-2, TMO-10: a lease of its own";
-  const auto found = server_.state().GetReplica({"p", TxnId(9)}, server_.now());
+  const auto found = server_.state().GetReplicatedTxn({"p", TxnId(9)}, server_.now());
   ASSERT_THAT(found, IsOk());
   EXPECT_EQ(found->id, own.Next().Next());
   EXPECT_EQ(found->stands_for->txn, TxnId(9));

@@ -70,7 +70,7 @@ Effects EraseUnit() {
           EraseLock{LockId(12)},
           EraseCompaction{CompactionId(13)},
           ForgetResolved{CommitSeq(300)},
-          EraseReplica{"copy of 'east'", TxnId(1017)},
+          EraseReplicatedTxn{"copy of 'east'", TxnId(1017)},
           EraseViewLock{{"sales", "by_day"}},
           Put<CounterRow>{{CommitSeq(35), TxnId(18), LockId(9), CompactionId(7), TableId(4), 41}}};
 }

@@ -112,7 +112,7 @@ inline Effects SampleUnit() {
 
 // What came with schema 4.
 inline Effect SampleReplica() {
-  return Put<ReplicaRow>{{"copy of 'east'", TxnId(1017), TxnId(17)}};
+  return Put<ReplicatedTxnRow>{{"copy of 'east'", TxnId(1017), TxnId(17)}};
 }
 
 // What a dump of schema `version` holds.

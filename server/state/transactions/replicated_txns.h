@@ -14,23 +14,23 @@ namespace skep::state {
 
 // Which open transaction stands for which one of another server (OPN-11, RPL-1). A pair lives as
 // long as its transaction is open. Confined to the loop thread.
-class Replicas {
+class ReplicatedTxns {
  public:
-  void Add(ReplicaRow row, Unit& unit);
+  void Add(ReplicatedTxnRow row, Unit& unit);
   // The transaction is over; no-op for those that stand for none.
   void End(TxnId txn, Unit& unit);
 
   // nullopt: none stands for it.
   std::optional<TxnId> Find(const std::string& policy, TxnId source) const;
   // nullptr: it stands for none. Valid until the next change.
-  const ReplicaRow* Of(TxnId txn) const;
+  const ReplicatedTxnRow* Of(TxnId txn) const;
 
   void Load(const StoredState& stored);
   void Store(StoredState& out) const;
 
  private:
   using Key = std::pair<std::string, TxnId>;
-  std::map<Key, ReplicaRow> by_source_;
+  std::map<Key, ReplicatedTxnRow> by_source_;
   absl::flat_hash_map<TxnId, Key> by_txn_;
 };
 

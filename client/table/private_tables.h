@@ -12,9 +12,9 @@ namespace skep::client {
 // Plays the server for tables that only this process uses, so that they are read and written like
 // any other. Each statement has a write id of its own. Thread-compatible, but any thread may call
 // CheckLease and CheckMayWrite.
-class LocalTables : public TransactionCore {
+class PrivateTables : public TransactionCore {
  public:
-  explicit LocalTables(EvaluatorFactory evaluator_factory)
+  explicit PrivateTables(EvaluatorFactory evaluator_factory)
       : evaluator_factory_(evaluator_factory) {}
 
   void Add(TableInfo table);

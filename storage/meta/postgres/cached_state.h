@@ -31,7 +31,7 @@ struct Checkpoint {
 
 // The store's state in memory. A standby keeps it current from the log. The active daemon adds what
 // it appends, and makes checkpoints and backups from it. Thread-safe.
-class Replica {
+class CachedState {
  public:
   // Reads what is new, and returns the head that it has reached. Errors: OUT_OF_RANGE, and no
   // change, if the database lacks write batches that this has; kCorruptStore; those of ReadHead.

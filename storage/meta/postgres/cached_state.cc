@@ -1,4 +1,4 @@
-#include "storage/meta/postgres/replica.h"
+#include "storage/meta/postgres/cached_state.h"
 
 #include <utility>
 
@@ -77,7 +77,7 @@ absl::StatusOr<int64_t> Checkpoint::Insert(Connection& connection) const {
   return id;
 }
 
-absl::StatusOr<Head> Replica::CatchUp(Connection& connection) {
+absl::StatusOr<Head> CachedState::CatchUp(Connection& connection) {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
   absl::StatusOr<Head> head = ReadHead(connection);
@@ -92,7 +92,7 @@ absl::StatusOr<Head> Replica::CatchUp(Connection& connection) {
   return head;
 }
 
-absl::StatusOr<Head> Replica::ReadSnapshot(Connection& connection) {
+absl::StatusOr<Head> CachedState::ReadSnapshot(Connection& connection) {
   SKEP_ASSIGN_OR_RETURN(Head head, ReadHead(connection));
   if (loaded_ && WentBack(position_, head.position)) return LostBatches();
   if (!loaded_ || position_.generation != head.position.generation ||
@@ -104,7 +104,7 @@ absl::StatusOr<Head> Replica::ReadSnapshot(Connection& connection) {
   return head;
 }
 
-absl::Status Replica::ReadCheckpoint(Connection& connection, const Head& head) {
+absl::Status CachedState::ReadCheckpoint(Connection& connection, const Head& head) {
   StoredState state;
   int64_t bytes = 0;
   for (int64_t part = 0; part < head.checkpoint_parts; ++part) {
@@ -122,7 +122,7 @@ absl::Status Replica::ReadCheckpoint(Connection& connection, const Head& head) {
   return absl::OkStatus();
 }
 
-absl::Status Replica::ReadLog(Connection& connection, const Head& head) {
+absl::Status CachedState::ReadLog(Connection& connection, const Head& head) {
   while (position_.seq < head.position.seq) {
     SKEP_ASSIGN_OR_RETURN(const Rows rows, connection.Run(kSelectLog, {position_.seq}));
     if (rows.empty()) return DamagedRow(fmt::format("the write batch after {}", position_.seq));
@@ -139,7 +139,7 @@ absl::Status Replica::ReadLog(Connection& connection, const Head& head) {
   return absl::OkStatus();
 }
 
-absl::Status Replica::Apply(std::string_view record, int64_t schema) {
+absl::Status CachedState::Apply(std::string_view record, int64_t schema) {
   SKEP_RETURN_IF_ERROR(ApplyRecord(record, position_.chain, schema, state_, [seq = position_.seq] {
     return fmt::format("the write batch after {}", seq);
   }));
@@ -149,12 +149,12 @@ absl::Status Replica::Apply(std::string_view record, int64_t schema) {
   return absl::OkStatus();
 }
 
-void Replica::Push(std::string record) {
+void CachedState::Push(std::string record) {
   const absl::MutexLock lock(&queue_mutex_);
   queue_.push_back(std::move(record));
 }
 
-absl::Status Replica::ApplyQueue() {
+absl::Status CachedState::ApplyQueue() {
   std::vector<std::string> records;
   {
     const absl::MutexLock lock(&queue_mutex_);
@@ -166,20 +166,20 @@ absl::Status Replica::ApplyQueue() {
   return broken_;
 }
 
-std::optional<Position> Replica::position() {
+std::optional<Position> CachedState::position() {
   const absl::MutexLock lock(&mutex_);
   ApplyQueue().IgnoreError();  // every other call returns it
   return loaded_ ? std::optional(position_) : std::nullopt;
 }
 
-absl::StatusOr<StateCopy> Replica::Copy() {
+absl::StatusOr<StateCopy> CachedState::Copy() {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
   if (!loaded_) return MakeError(ErrorReason::kStoreBusy, "the store has not been read yet");
   return StateCopy{static_cast<uint64_t>(position_.store_id), state_};
 }
 
-absl::StatusOr<std::optional<Checkpoint>> Replica::CheckpointIfDue(int64_t min_log_bytes) {
+absl::StatusOr<std::optional<Checkpoint>> CachedState::CheckpointIfDue(int64_t min_log_bytes) {
   const absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(ApplyQueue());
   if (!loaded_ || log_bytes_ < std::max(min_log_bytes, checkpoint_bytes_)) return std::nullopt;

@@ -1,4 +1,4 @@
-#include "client/table/local_tables.h"
+#include "client/table/private_tables.h"
 
 #include <utility>
 
@@ -6,28 +6,28 @@
 
 namespace skep::client {
 
-void LocalTables::Add(TableInfo table) {
+void PrivateTables::Add(TableInfo table) {
   const TableName name = table.name;
   tables_[name] = {std::move(table)};
 }
 
-const TableInfo* LocalTables::Find(const TableName& name) const {
+const TableInfo* PrivateTables::Find(const TableName& name) const {
   const auto found = tables_.find(name);
   return found == tables_.end() ? nullptr : &found->second.info;
 }
 
-std::vector<TableName> LocalTables::Names() const {
+std::vector<TableName> PrivateTables::Names() const {
   return Transformed(tables_, [](const auto& entry) { return entry.first; });
 }
 
-void LocalTables::Commit() {
+void PrivateTables::Commit() {
   for (auto& [name, table] : tables_) {
     if (std::exchange(table.ended, table.ids.high) < table.ids.high)
       table.committed_partitions = table.partitions;
   }
 }
 
-void LocalTables::Rollback() {
+void PrivateTables::Rollback() {
   for (auto& [name, table] : tables_) {
     if (table.ended == table.ids.high) continue;
     table.ids.aborted.AddRange(table.ended + 1, table.ids.high);
@@ -36,28 +36,28 @@ void LocalTables::Rollback() {
   }
 }
 
-absl::StatusOr<std::vector<std::string>> LocalTables::ListPartitions(const TableName& name) {
+absl::StatusOr<std::vector<std::string>> PrivateTables::ListPartitions(const TableName& name) {
   const std::set<std::string>& partitions = tables_.at(name).partitions;
   return std::vector(partitions.begin(), partitions.end());
 }
 
-absl::StatusOr<std::vector<std::string>> LocalTables::ListCommittedPartitions(
+absl::StatusOr<std::vector<std::string>> PrivateTables::ListCommittedPartitions(
     const TableName& name) {
   const std::set<std::string>& partitions = tables_.at(name).committed_partitions;
   return std::vector(partitions.begin(), partitions.end());
 }
 
-absl::StatusOr<WriteIdSnapshot> LocalTables::GetValidWriteIds(const TableName& name) {
+absl::StatusOr<WriteIdSnapshot> PrivateTables::GetValidWriteIds(const TableName& name) {
   return WriteIdSnapshot{.table = name, .ids = tables_.at(name).ids};
 }
 
-absl::StatusOr<WriteStatement> LocalTables::BeginWrite(const TableName& name, WriteOp op) {
+absl::StatusOr<WriteStatement> PrivateTables::BeginWrite(const TableName& name, WriteOp op) {
   Table& table = tables_.at(name);
   return WriteStatement{.table = table.info, .write_id = WriteId(++table.ids.high), .op = op};
 }
 
-absl::Status LocalTables::DeclarePartitions(const WriteStatement& statement,
-                                            const std::vector<std::string>& partitions) {
+absl::Status PrivateTables::DeclarePartitions(const WriteStatement& statement,
+                                              const std::vector<std::string>& partitions) {
   tables_.at(statement.table.name).partitions.insert(partitions.begin(), partitions.end());
   return absl::OkStatus();
 }
