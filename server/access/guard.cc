@@ -1,6 +1,7 @@
 #include "server/access/guard.h"
 
 #include "server/access/named_databases.h"
+#include "server/state/catalog/catalog.h"
 #include "storage/base/check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -134,7 +135,7 @@ loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
     for (const std::string& root : roots)
       directories[fs::JoinPath(root, database + ".db")] |= writable;
   };
-  for (const state::DatabaseInfo& database : state.Databases("", INT64_MAX))
+  for (const state::DatabaseInfo& database : state.catalog().Databases("", INT64_MAX))
     add(database.row.name, database.row.location);
   // A database comes into being with its first table.
   for (const Grants* grants : caller.grants) {

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "server/state/catalog/catalog.h"
+#include "server/state/compaction/compactions.h"
 #include "storage/base/text.h"
 #include "storage/model/replica_source.h"
 
@@ -20,12 +22,13 @@ std::string DatabaseInField(const Message& message,
   const auto& reflection = *message.GetReflection();
   const std::string& type = message.GetDescriptor()->name();
   if (field->name() == "table_id") {
-    const TableRow* table = state.FindTable(TableId(reflection.GetInt64(message, field)));
+    const TableRow* table = state.catalog().FindTable(TableId(reflection.GetInt64(message, field)));
     return table != nullptr ? table->name.database : std::string(kUnknownDatabase);
   }
   if (field->name() == "compaction_id") {
-    const auto rows = state.Compactions({.id = CompactionId(reflection.GetInt64(message, field))});
-    const TableRow* table = rows.empty() ? nullptr : state.FindTable(rows.front().table);
+    const auto rows =
+        state.compactions().List({.id = CompactionId(reflection.GetInt64(message, field))});
+    const TableRow* table = rows.empty() ? nullptr : state.catalog().FindTable(rows.front().table);
     return table != nullptr ? table->name.database : std::string(kUnknownDatabase);
   }
   const bool names = type.ends_with("DatabaseRequest")

@@ -171,7 +171,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   port_ = std::make_unique<LoopCommandPort>(*server_);
   // A store without tables has none to check.
   const int threads =
-      server_->core().state().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
+      server_->core().state().files().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
   checker_ = std::make_unique<duties::TableChecker>(
       duties::TableChecker::Options(), *port_, ExecutorFor("checker", threads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
@@ -184,7 +184,7 @@ void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& un
   const meta::Term::Predecessor before =
       term_ != nullptr ? term_->predecessor() : meta::Term::Predecessor();
   const bool restored = !backend_.UnreviewedRestore().empty();
-  for (const std::string& note : state.HoldDeletionsAfterUpgrade(restored, now, unit))
+  for (const std::string& note : state.trash().HoldDeletionsAfterUpgrade(restored, now, unit))
     Log(LogLevel::kWarn, "retention.held", {{"note", note}});
   roots_.Load(state, facts_.store_id);
   duties::FinishMovesAtStart(fs_, state, unit);
@@ -200,7 +200,7 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
   server_->port().Run(
       [this](state::State& state, state::Now, state::Unit&) {
         std::vector<TableId> suspended;
-        for (const state::SweepTarget& table : state.SweepTargets()) {
+        for (const state::SweepTarget& table : state.files().SweepTargets()) {
           if (table.suspended_at) suspended.push_back(table.id);
         }
         term_->SetSuspendedTables(suspended);

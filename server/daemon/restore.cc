@@ -11,7 +11,7 @@
 #include "server/daemon/store_options.h"
 #include "server/duties/restore/lost_moves.h"
 #include "server/duties/restore/reconcile.h"
-#include "server/state/catalog/roots.h"
+#include "server/state/locations/locations.h"
 #include "server/state/state.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

@@ -56,8 +56,11 @@ Cleaner::Cleaner(
 void Cleaner::Pass() {
   cleaned_any_ = false;
   Ask<std::vector<CompactionId>>(
-      [](state::State& state, state::Now now, state::Unit&)
-          -> absl::StatusOr<std::vector<CompactionId>> { return state.ReadyToClean(now); },
+      [](state::State& state,
+         state::Now now,
+         state::Unit&) -> absl::StatusOr<std::vector<CompactionId>> {
+        return state.compactions().ReadyToClean(now);
+      },
       [this](absl::StatusOr<std::vector<CompactionId>> ready) {
         if (!ready.ok()) return Finish(ready.status());
         todo_.assign(ready->begin(), ready->end());
@@ -72,12 +75,13 @@ void Cleaner::NextEntry() {
   Ask<Task>(
       [id](state::State& state, state::Now now, state::Unit& unit) -> absl::StatusOr<Task> {
         Task task;
-        SKEP_ASSIGN_OR_RETURN(task.clean, state.BeginClean(id, now, unit));
+        SKEP_ASSIGN_OR_RETURN(task.clean, state.compactions().BeginClean(id, now, unit));
         const TableId table = task.clean.table.id;
-        SKEP_ASSIGN_OR_RETURN(task.now, state.View(table));
+        SKEP_ASSIGN_OR_RETURN(task.now, state.catalog().View(table));
         const std::string& partition = task.clean.row.partition;
-        SKEP_ASSIGN_OR_RETURN(task.record, state.RecordOf(table, partition));
-        task.dropped = !partition.empty() && !state.HasPartition(task.now.table.name, partition);
+        SKEP_ASSIGN_OR_RETURN(task.record, state.files().RecordOf(table, partition));
+        task.dropped =
+            !partition.empty() && !state.catalog().HasPartition(task.now.table.name, partition);
         return task;
       },
       [this](absl::StatusOr<Task> task) {
@@ -105,7 +109,7 @@ void Cleaner::CleanEntry(const Task& task) {
   const state::RecordUpdate found{update_.table, update_.partition, std::exchange(update_.put, {})};
   AskStatus(
       [found](state::State& state, state::Now now, state::Unit& unit) {
-        state.UpdateRecord(found, now, unit);
+        state.files().UpdateRecord(found, now, unit);
         return absl::OkStatus();
       },
       [this, recorded, dir, listing = std::move(audit->listing)](const absl::Status& status) {
@@ -217,12 +221,12 @@ void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
        update = std::exchange(update_, {}),
        check = std::exchange(damaged_output_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
-        const TableRow* const current = state.FindTable(table);
+        const TableRow* const current = state.catalog().FindTable(table);
         if (current != nullptr && current->location != location)
           return absl::AbortedError("the table has moved, so the next pass cleans its copy");
-        state.UpdateRecord(update, now, unit);
-        if (check) state.NoteFileCheck(*check, now, unit);
-        return state.FinishCleaning(command, now, unit);
+        state.files().UpdateRecord(update, now, unit);
+        if (check) state.files().NoteFileCheck(*check, now, unit);
+        return state.compactions().FinishCleaning(command, now, unit);
       },
       [this, done](const absl::Status& status) {
         // What the loop could not take is done again by the next pass; what it refuses has ended.

@@ -8,6 +8,9 @@
 #include <utility>
 
 #include "server/duties/duty.h"
+#include "server/state/catalog/catalog.h"
+#include "server/state/compaction/compactions.h"
+#include "server/state/files/files.h"
 #include "storage/compact/clean.h"
 
 namespace skep::duties {

@@ -19,7 +19,7 @@ bool IsCleanedByLater(const state::State& state, const CompactionRow& row) {
   later.states = {CompactionState::kReadyForCleaning, CompactionState::kSucceeded};
   later.after = row.id;
   later.limit = 1;
-  return !state.Compactions(later).empty();
+  return !state.compactions().List(later).empty();
 }
 
 std::vector<state::CleanTask> CleanTasks(const state::State& state,
@@ -31,10 +31,10 @@ std::vector<state::CleanTask> CleanTasks(const state::State& state,
   wanted.table = table;
   wanted.states = {CompactionState::kReadyForCleaning, CompactionState::kFailed};
   wanted.limit = kMaxCleanerEntries;
-  for (const CompactionRow& row : state.Compactions(wanted)) {
+  for (const CompactionRow& row : state.compactions().List(wanted)) {
     // A failed one that was never published leaves nothing; one that this very unit publishes is
     // not explained yet.
-    absl::StatusOr<state::CleanTask> task = state.ExplainClean(row.id, now);
+    absl::StatusOr<state::CleanTask> task = state.compactions().ExplainClean(row.id, now);
     if (task.ok() && !IsCleanedByLater(state, row)) tasks.push_back(*std::move(task));
   }
   return tasks;
@@ -126,9 +126,11 @@ void DirectoryDesk::AuditTable(TableName table,
         const TableId id = facts.table.id;
         if (!IsTransactional(facts.table.kind)) return AuditRequest{.table = id};
         // The store may be the wrong one, so its view of the directories means nothing.
-        SKEP_RETURN_IF_ERROR(state.CheckNotSuspended(id));
+        SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(id));
         return AuditRequest{
-            id, partition.empty() ? state.StoredPartitions(id) : std::move(facts.partitions), mode};
+            id,
+            partition.empty() ? state.files().StoredPartitions(id) : std::move(facts.partitions),
+            mode};
       },
       [this, suspects = std::move(suspects), done = std::move(done)](
           absl::StatusOr<AuditRequest> request) mutable {
@@ -156,7 +158,7 @@ void DirectoryDesk::ExplainCleaner(std::optional<TableName> table,
       [table = std::move(table)](state::State& state,
                                  state::Now now,
                                  state::Unit&) -> absl::StatusOr<std::vector<state::CleanTask>> {
-        if (table) SKEP_RETURN_IF_ERROR(state.GetTable(*table).status());
+        if (table) SKEP_RETURN_IF_ERROR(state.catalog().GetTable(*table).status());
         return CleanTasks(state, table, now);
       },
       [this, done = std::move(done)](absl::StatusOr<std::vector<state::CleanTask>> tasks) mutable {
@@ -191,7 +193,7 @@ void DirectoryDesk::PlanCompaction(state::EnqueueCompaction command,
       port_,
       executor_,
       [command = std::move(command)](state::State& state, state::Now, state::Unit&) {
-        return state.PreviewClaim(command);
+        return state.compactions().PreviewClaim(command);
       },
       [this, done = std::move(done)](absl::StatusOr<state::ClaimedCompaction> claim) mutable {
         if (!claim.ok()) return done(claim.status());

@@ -203,7 +203,7 @@ absl::StatusOr<CompactionFacts> ReadCompactionFacts(const state::State& state,
     of_object.table = name;
     of_object.partition = one;
     of_object.limit = kHistoryLimit;
-    facts.of_partition.push_back(state.Compactions(of_object));
+    facts.of_partition.push_back(state.compactions().List(of_object));
     facts.locked_by.push_back(LockInTheWay(state, name, one));
   }
   return facts;

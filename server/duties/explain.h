@@ -11,6 +11,7 @@
 
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
+#include "server/state/compaction/compactions.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::duties {

@@ -4,6 +4,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/state/files/files.h"
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -30,19 +31,19 @@ void Initiator::Pass() {
 
 void Initiator::CollectChanged() {
   struct Answer {
-    std::vector<state::State::Changed> changed;
+    std::vector<state::Catalog::Changed> changed;
     CommitSeq seen;
   };
   Ask<Answer>(
       [since = seen_](
           state::State& state, state::Now, state::Unit& unit) -> absl::StatusOr<Answer> {
         // What this very unit changes may come after this command: it is taken by the next pass.
-        return Answer{state.ChangedSince(since), CommitSeq(unit.seq().value() - 1)};
+        return Answer{state.catalog().ChangedSince(since), CommitSeq(unit.seq().value() - 1)};
       },
       [this](absl::StatusOr<Answer> answer) {
         if (!answer.ok()) return Finish(answer.status());
         seen_ = answer->seen;
-        for (state::State::Changed& one : answer->changed)
+        for (state::Catalog::Changed& one : answer->changed)
           Enqueue({one.table, std::move(one.partition)});
         NextCandidate();
       });
@@ -74,16 +75,17 @@ void Initiator::NextCandidate() {
   Ask<Facts>(
       [candidate](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
         Facts facts;
-        absl::StatusOr<state::TableView> view = state.View(candidate.first);
+        absl::StatusOr<state::TableView> view = state.catalog().View(candidate.first);
         facts.table_gone = !view.ok();
         if (facts.table_gone) return facts;
-        facts.unchecked = state::ProgressOf(state.CheckNotSuspended(candidate.first)).has_value();
+        facts.unchecked =
+            state::ProgressOf(state.files().CheckNotSuspended(candidate.first)).has_value();
         facts.view = *std::move(view);
         state::ListCompactions of_object;
         of_object.table = facts.view.table.name;
         of_object.partition = candidate.second;
         of_object.limit = kHistoryLimit;
-        facts.of_object = state.Compactions(of_object);
+        facts.of_object = state.compactions().List(of_object);
         return facts;
       },
       [this, candidate](absl::StatusOr<Facts> facts) {
@@ -142,7 +144,7 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
 void Initiator::Request(const Candidate& candidate, const state::EnqueueCompaction& command) {
   Ask<state::EnqueuedCompaction>(
       [command](state::State& state, state::Now now, state::Unit& unit) {
-        return state.Enqueue(command, now, unit);
+        return state.compactions().Enqueue(command, now, unit);
       },
       [this, candidate, command](absl::StatusOr<state::EnqueuedCompaction> answer) {
         if (WasNotTaken(answer.status())) {
@@ -174,7 +176,7 @@ void Initiator::NoteNotInitiated(const Candidate& candidate,
   command.reason = why;
   Ask<CompactionId>(
       [command](state::State& state, state::Now now, state::Unit& unit) {
-        return state.NoteNotInitiated(command, now, unit);
+        return state.compactions().NoteNotInitiated(command, now, unit);
       },
       [this, candidate](const absl::StatusOr<CompactionId>& noted) {
         if (WasNotTaken(noted.status())) {

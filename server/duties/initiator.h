@@ -12,6 +12,7 @@
 #include "server/duties/duty.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
+#include "server/state/compaction/compactions.h"
 
 namespace skep::duties {
 

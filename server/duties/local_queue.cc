@@ -16,13 +16,13 @@ state::WorkerQueue::ClaimResult ReleaseAndClaim(state::State& state,
                                                 state::Unit& unit) {
   const auto is_asking = [&](const std::string& worker) { return worker == command.worker; };
   SKEP_RETURN_IF_ERROR(ReleaseClaims(state, is_asking, now, unit));
-  return state.Claim(command, now, unit);
+  return state.compactions().Claim(command, now, unit);
 }
 
 template <class Method, class Command>
 auto BindCommand(Method method, const Command& command) {
   return [method, command](state::State& state, state::Now now, state::Unit& unit) {
-    return std::invoke(method, state, command, now, unit);
+    return std::invoke(method, state.compactions(), command, now, unit);
   };
 }
 
@@ -34,14 +34,15 @@ absl::Status ReleaseClaims(state::State& state,
                            state::Unit& unit) {
   const state::ListCompactions working{.states = {CompactionState::kWorking},
                                        .limit = std::numeric_limits<int64_t>::max()};
-  for (const CompactionRow& row : state.Compactions(working)) {
+  for (const CompactionRow& row : state.compactions().List(working)) {
     if (!is_gone(row.worker)) continue;
-    SKEP_RETURN_IF_ERROR(state.Finish({.id = row.id,
-                                       .claim = row.claim,
-                                       .state = CompactionState::kInitiated,
-                                       .message = "worker exited without reporting a result"},
-                                      now,
-                                      unit));
+    SKEP_RETURN_IF_ERROR(
+        state.compactions().Finish({.id = row.id,
+                                    .claim = row.claim,
+                                    .state = CompactionState::kInitiated,
+                                    .message = "worker exited without reporting a result"},
+                                   now,
+                                   unit));
   }
   return absl::OkStatus();
 }
@@ -54,24 +55,33 @@ void LocalQueue::Claim(const state::ClaimCompaction& command, Claimed done) {
         port,
         [row = (*claimed)->row](
             state::State& state, state::Now now, state::Unit& unit) -> ClaimResult {
-          SKEP_ASSIGN_OR_RETURN(auto view, state.ClaimView(row.id, row.claim, now, unit));
+          SKEP_ASSIGN_OR_RETURN(auto view,
+                                state.compactions().ClaimView(row.id, row.claim, now, unit));
           return std::optional(std::move(view));
         },
         std::move(done));
   };
-  RunDurably<ClaimResult>(port_, BindCommand(ReleaseAndClaim, command), std::move(read_snapshot));
+  RunDurably<ClaimResult>(
+      port_,
+      [command](auto& state, auto now, auto& unit) {
+        return ReleaseAndClaim(state, command, now, unit);
+      },
+      std::move(read_snapshot));
 }
 
 void LocalQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done) {
-  RunDurably<absl::Status>(port_, BindCommand(&state::State::BeatClaim, command), std::move(done));
+  RunDurably<absl::Status>(
+      port_, BindCommand(&state::Compactions::BeatClaim, command), std::move(done));
 }
 
 void LocalQueue::Publish(const state::PublishCompaction& command, Done done) {
-  RunDurably<absl::Status>(port_, BindCommand(&state::State::Publish, command), std::move(done));
+  RunDurably<absl::Status>(
+      port_, BindCommand(&state::Compactions::Publish, command), std::move(done));
 }
 
 void LocalQueue::Fail(const state::FinishCompaction& command, Done done) {
-  RunDurably<absl::Status>(port_, BindCommand(&state::State::Finish, command), std::move(done));
+  RunDurably<absl::Status>(
+      port_, BindCommand(&state::Compactions::Finish, command), std::move(done));
 }
 
 }  // namespace skep::duties

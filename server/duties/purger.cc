@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "server/duties/checks/purge_check.h"
+#include "server/state/compaction/compactions.h"
+#include "server/state/files/files.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -103,15 +105,16 @@ void RecordPurge(state::State& state,
                  state::Now now,
                  state::Unit& unit) {
   if (outcome.kind == PurgeOutcome::kUndropEnded)
-    return state.FinishUndrop(target.table, outcome.refusal, unit);
-  state.NoteLeftovers(target.table, target.partition, outcome.kind == PurgeOutcome::kNeedsCleaning);
+    return state.trash().FinishUndrop(target.table, outcome.refusal, unit);
+  state.files().NoteLeftovers(
+      target.table, target.partition, outcome.kind == PurgeOutcome::kNeedsCleaning);
   if (outcome.kind == PurgeOutcome::kWaiting) return;
-  if (outcome.kind == PurgeOutcome::kGone) return state.FinishPurge(target, unit);
+  if (outcome.kind == PurgeOutcome::kGone) return state.trash().FinishPurge(target, unit);
   const state::EnqueueCompaction command{.table = target.name,
                                          .partition = target.partition,
                                          .initiator = "purger",
                                          .reason = "the partition was dropped"};
-  state.Enqueue(command, now, unit).IgnoreError();  // a later pass tries again
+  state.compactions().Enqueue(command, now, unit).IgnoreError();  // a later pass tries again
 }
 
 }  // namespace
@@ -124,16 +127,16 @@ Purger::Purger(
 void Purger::Pass() {
   const auto ask = [due = clock_.MonoNow() >= next_expiry_, start = start_](
                        state::State& state, state::Now now, state::Unit&) {
-    Work work{state.PurgeTargets(now.wall), start.value_or(state.Stamp())};
+    Work work{state.trash().PurgeTargets(now.wall), start.value_or(state.locations().Stamp())};
     for (const state::PurgeTarget& target : work.targets) {
-      if (auto contents = state.ContentsToVerify(target, work.start))
+      if (auto contents = state.trash().ContentsToVerify(target, work.start))
         work.contents.emplace(target.table, *std::move(contents));
     }
     if (!due) return work;
-    work.places = state.TrashPlaces();
-    work.own_batches = state.BatchesOfDroppedTables();
+    work.places = state.trash().TrashPlaces();
+    work.own_batches = state.trash().BatchesOfDroppedTables();
     work.parents.emplace();
-    for (const state::SweepTarget& table : state.SweepTargets())
+    for (const state::SweepTarget& table : state.files().SweepTargets())
       work.parents->insert(fs::ParentPath(table.location));
     return work;
   };
@@ -150,7 +153,8 @@ void Purger::Pass() {
     if (finished.empty()) return go_on(absl::OkStatus());
     AskStatus(
         [finished](state::State& state, state::Now, state::Unit& unit) {
-          for (const state::TrashPlace& place : finished) state.ForgetTrashPlace(place, unit);
+          for (const state::TrashPlace& place : finished)
+            state.trash().ForgetTrashPlace(place, unit);
           return absl::OkStatus();
         },
         go_on);

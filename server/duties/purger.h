@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "server/duties/duty.h"
+#include "server/state/locations/locations.h"
+#include "server/state/trash/trash.h"
 
 namespace skep::duties {
 

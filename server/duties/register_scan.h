@@ -9,6 +9,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/commands.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/names.h"

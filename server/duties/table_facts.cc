@@ -16,13 +16,14 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
                                           const TableName& name,
                                           const std::string& partition) {
   constexpr int64_t kPage = 1'000;
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(name));
-  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(info.row.id));
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.catalog().GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.catalog().View(info.row.id));
   TableFacts facts{std::move(view)};
   const bool partitioned = !facts.table.schema.partition_columns.empty();
   if (!partitioned && facts.table.kind != TableKind::kView) facts.partitions.emplace_back();
   for (std::string after; partitioned && IsTransactional(facts.table.kind);) {
-    SKEP_ASSIGN_OR_RETURN(std::vector<std::string> page, state.Partitions(name, after, kPage));
+    SKEP_ASSIGN_OR_RETURN(std::vector<std::string> page,
+                          state.catalog().Partitions(name, after, kPage));
     if (page.empty()) break;
     after = page.back();
     std::move(page.begin(), page.end(), std::back_inserter(facts.partitions));

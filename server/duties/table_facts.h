@@ -5,6 +5,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/state.h"
 #include "storage/acid/selection.h"
 

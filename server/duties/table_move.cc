@@ -1,5 +1,6 @@
 #include "server/duties/table_move.h"
 
+#include "server/state/locations/locations.h"
 #include "storage/base/log.h"
 
 namespace skep::duties {
@@ -12,7 +13,7 @@ std::optional<bool> WasMoved(fs::FileSystem& fs, const std::string& from, const 
 }
 
 void FinishMovesAtStart(fs::FileSystem& fs, state::State& state, state::Unit& unit) {
-  for (const TableRow& table : state.MovingTables()) {
+  for (const TableRow& table : state.locations().MovingTables()) {
     if (const std::optional<bool> moved = WasMoved(fs, table.location, table.moving_to)) {
       if (!*moved && fs.Stat(table.moving_to).ok()) {
         Log(LogLevel::kWarn,
@@ -21,7 +22,7 @@ void FinishMovesAtStart(fs::FileSystem& fs, state::State& state, state::Unit& un
              {"path", table.moving_to},
              {"note", "check that the table reads, then remove this copy"}});
       }
-      state.FinishMove(table.id, *moved, unit);
+      state.locations().FinishMove(table.id, *moved, unit);
     } else {
       Log(LogLevel::kError,
           "table.move_undecided",

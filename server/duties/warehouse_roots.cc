@@ -32,9 +32,10 @@ class WarehouseRoots::Watcher {
           const RootIdentity::Store& store,
           const RootMarker& stored,
           bool configured)
-      : identity_(fs, random, store, stored, state.DirectoriesIn(stored.root, kMaxWitnesses)),
+      : identity_(
+            fs, random, store, stored, state.locations().DirectoriesIn(stored.root, kMaxWitnesses)),
         configured_(configured),
-        marked_at_(state.Stamp()) {}
+        marked_at_(state.locations().Stamp()) {}
 
   RootIdentity& identity() { return identity_; }
   // A former root is forgotten with its last table.
@@ -60,7 +61,8 @@ class WarehouseRoots::Watcher {
       if (!facts.ok()) return done();
       if (in_use_) Refresh(*facts);
       const auto tell = [this](state::State& state, state::Now, state::Unit& unit) {
-        state.SetRoot(identity_.marker(), in_use_ ? identity_.problem() : absl::OkStatus(), unit);
+        state.locations().SetRoot(
+            identity_.marker(), in_use_ ? identity_.problem() : absl::OkStatus(), unit);
         return absl::OkStatus();
       };
       // After a failure the next pass tells the state.
@@ -77,10 +79,11 @@ class WarehouseRoots::Watcher {
   Facts Read(const state::State& state) {
     const std::string& root = identity_.root();
     if (identity_.marker().id.empty() || !identity_.problem().ok())
-      identity_.SetWitnesses(state.DirectoriesIn(root, kMaxWitnesses));
-    if (!configured_ && state.DirectoriesIn(root, 1).empty()) in_use_ = false;
+      identity_.SetWitnesses(state.locations().DirectoriesIn(root, kMaxWitnesses));
+    if (!configured_ && state.locations().DirectoriesIn(root, 1).empty()) in_use_ = false;
     const absl::MutexLock lock(&mutex_);
-    return {state.Stamp(), owes_advance_ || state.MayHaveWritten(root, marked_at_)};
+    return {state.locations().Stamp(),
+            owes_advance_ || state.locations().MayHaveWritten(root, marked_at_)};
   }
 
   void Refresh(const Facts& facts) {
@@ -128,8 +131,8 @@ WarehouseRoots::WarehouseRoots(std::vector<std::string> configured,
 WarehouseRoots::~WarehouseRoots() = default;
 
 void WarehouseRoots::Load(const state::State& state, uint64_t store_id) {
-  const std::vector<RootMarker> stored = state.RootMarkers();
-  const RootIdentity::Store store{store_id, state.SweepTargets().empty(), stored};
+  const std::vector<RootMarker> stored = state.locations().RootMarkers();
+  const RootIdentity::Store store{store_id, state.files().SweepTargets().empty(), stored};
   for (const std::string& root : configured_) {
     const auto known = std::ranges::find(stored, root, &RootMarker::root);
     const RootMarker marker = known != stored.end() ? *known : RootMarker{.root = root};
@@ -139,12 +142,13 @@ void WarehouseRoots::Load(const state::State& state, uint64_t store_id) {
     const auto overlaps = [&](const std::string& root) {
       return fs::IsInside(root, marker.root) || fs::IsInside(marker.root, root);
     };
-    if (std::ranges::none_of(configured_, overlaps) && !state.DirectoriesIn(marker.root, 1).empty())
+    if (std::ranges::none_of(configured_, overlaps) &&
+        !state.locations().DirectoriesIn(marker.root, 1).empty())
       watchers_.push_back(std::make_unique<Watcher>(fs_, random_, state, store, marker, false));
   }
-  const std::vector<TableName> outside = state.TablesOutside(configured_);
+  const std::vector<TableName> outside = state.locations().TablesOutside(configured_);
   for (size_t i = 0; i < std::min(outside.size(), kMaxLoggedTables); ++i) {
-    const TableRow* const table = state.FindTable(outside[i]);
+    const TableRow* const table = state.catalog().FindTable(outside[i]);
     Log(LogLevel::kWarn,
         "table.outside_roots",
         {{"table", outside[i].ToString()},

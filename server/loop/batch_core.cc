@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/state/compaction/compactions.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -185,7 +186,7 @@ void BatchCore::Publish() {
   ++counts_.units;
   counts_.effects += static_cast<int64_t>(unit_->effects().size());
   const CommitSeq seq = unit_->seq();
-  const bool compactions = compactions_changed_ && state_->WakesCompactors(*unit_);
+  const bool compactions = compactions_changed_ && state_->compactions().WakesCompactors(*unit_);
   if (observer_ != nullptr) observer_->UnitEnds(&unit_->effects());
   std::vector<Member> batch = CloseUnit();
   // What is answered may begin the next unit, whose events and grants are not durable yet.

@@ -10,6 +10,7 @@
 #include "proto/metastore/metastore_client.h"
 #include "server/metastore/target.h"
 #include "server/state/commands.h"
+#include "server/state/compaction/compactions.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::metastore {

@@ -7,6 +7,7 @@
 #include "server/monitor/metrics.h"
 #include "server/monitor/pages/status_page.h"
 #include "server/monitor/pages/table_page.h"
+#include "server/state/trash/trash.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::monitor {
@@ -69,7 +70,7 @@ absl::StatusOr<Overview> AdminServer::TakeOverview() {
 
 absl::StatusOr<Inventory> AdminServer::TakeInventory() {
   const auto read = [](const state::State& state, state::Now) {
-    return std::pair(state.StoredTables(), state.TrashLimit());
+    return std::pair(state.trash().StoredTables(), state.trash().TrashLimit());
   };
   SKEP_ASSIGN_OR_RETURN(auto known, duties::BlockingRead(port_, read));
   duties::TrashKeeper::Totals trash = options_.trash.totals();

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "server/duties/blocking_call.h"
+#include "server/state/catalog/catalog.h"
 #include "storage/acid/names.h"
 
 namespace skep::monitor {
@@ -12,7 +13,7 @@ void DeltaCensus::Pass() {
   ++pass_;
   const auto changes =
       duties::BlockingRead(port_, [since = seen_](const state::State& state, auto now) {
-        return std::pair(state.ChangedSince(since), state.Summary(now).seq);
+        return std::pair(state.catalog().ChangedSince(since), state.Summary(now).seq);
       });
   if (!changes.ok()) return;
   for (const auto& [table, partition] : changes->first) {
@@ -38,7 +39,7 @@ bool DeltaCensus::Count(const Key& key) {
   if (cancelled_) return false;
   const auto table = duties::BlockingRead(
       port_, [id = key.first](const state::State& state, state::Now) -> std::optional<TableRow> {
-        absl::StatusOr<state::TableView> view = state.View(id);
+        absl::StatusOr<state::TableView> view = state.catalog().View(id);
         if (!view.ok()) return std::nullopt;
         return std::move(view->table);
       });

@@ -3,6 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/state/compaction/compactions.h"
+#include "server/state/files/files.h"
+#include "server/state/history/history.h"
+#include "server/state/locations/locations.h"
+
 namespace skep::monitor {
 namespace {
 
@@ -46,15 +51,16 @@ Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts dae
                                        CompactionState::kInitiated,
                                        CompactionState::kReadyForCleaning,
                                        CompactionState::kFailed}) {
-    for (CompactionRow& row : state.Compactions({.states = {listed}, .limit = Overview::kMaxRows}))
+    for (CompactionRow& row :
+         state.compactions().List({.states = {listed}, .limit = Overview::kMaxRows}))
       overview.compactions.push_back(std::move(row));
   }
-  overview.failures = state.StandingFailures(Overview::kMaxRows);
-  overview.suspended = state.SuspendedTables();
-  overview.outside_roots = state.TablesOutside(daemon.warehouse_roots);
-  overview.concerns = state.TableConcerns();
-  overview.replicas = state.ReplicaLags(now.wall);
-  overview.future_commit_time = state.FutureCommitTime(now);
+  overview.failures = state.compactions().StandingFailures(Overview::kMaxRows);
+  overview.suspended = state.files().SuspendedTables();
+  overview.outside_roots = state.locations().TablesOutside(daemon.warehouse_roots);
+  overview.concerns = state.files().TableConcerns();
+  overview.replicas = state.replicas().ReplicaLags(now.wall);
+  overview.future_commit_time = state.history().FutureCommitTime(now);
   overview.daemon = std::move(daemon);
   return overview;
 }

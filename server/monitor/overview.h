@@ -10,7 +10,10 @@
 #include "server/duties/duty_status.h"
 #include "server/monitor/activity.h"
 #include "server/monitor/call_meter.h"
+#include "server/state/files/table_concerns.h"
+#include "server/state/replicas/replicas.h"
 #include "server/state/state.h"
+#include "server/state/trash/space_commands.h"
 #include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/failover.h"
 

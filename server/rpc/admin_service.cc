@@ -60,11 +60,11 @@ absl::Status GetStatus(const ServerFacts& facts,
   response->mutable_duties()->set_workers(facts.workers);
   response->mutable_duties()->set_cleaner(facts.cleaner);
   response->mutable_duties()->set_active_workers(totals.active_workers);
-  for (const TableName& table : context.state.SuspendedTables()) {
+  for (const TableName& table : context.state.files().SuspendedTables()) {
     if (response->suspended_tables_size() < 100) response->add_suspended_tables(table.ToString());
   }
   response->set_restore_report_path(facts.restore_report);
-  response->set_pending_purge_count(context.state.PendingPurges());
+  response->set_pending_purge_count(context.state.trash().PendingPurges());
   response->set_reload_failed(facts.reload_failed);
   if (facts.certificate_expiry)
     wire::ToProto(*facts.certificate_expiry, response->mutable_certificate_expiry_time());

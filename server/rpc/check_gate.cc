@@ -40,7 +40,7 @@ struct Needs {
 
   void Add(const v1::TableName& given, bool by_partition = false) {
     const absl::StatusOr<TableName> name = wire::FromProto(given, "table");
-    const TableRow* const table = name.ok() ? state.FindTable(*name) : nullptr;
+    const TableRow* const table = name.ok() ? state.catalog().FindTable(*name) : nullptr;
     if (table == nullptr) return;
     all.push_back({table->id});
     if (by_partition) all.back().partitions.emplace();

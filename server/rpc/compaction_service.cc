@@ -21,7 +21,7 @@ absl::Status Enqueue(const v1::EnqueueCompactionRequest& request,
                      v1::EnqueueCompactionResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::EnqueueCompaction command, wire::FromProto(request));
   SKEP_ASSIGN_OR_RETURN(const state::EnqueuedCompaction enqueued,
-                        context.state.Enqueue(command, context.now, context.unit));
+                        context.state.compactions().Enqueue(command, context.now, context.unit));
   wire::ToProto(enqueued, response);
   return absl::OkStatus();
 }
@@ -32,7 +32,7 @@ absl::Status Get(const v1::GetCompactionRequest& request,
   SKEP_RETURN_IF_ERROR(wire::CheckId("compaction_id", request.compaction_id()));
   state::ListCompactions query;
   query.id = CompactionId(request.compaction_id());
-  const std::vector<CompactionRow> found = context.state.Compactions(query);
+  const std::vector<CompactionRow> found = context.state.compactions().List(query);
   if (found.empty()) {
     const std::string id = std::to_string(request.compaction_id());
     return MakeError(ErrorReason::kNoSuchCompaction,
@@ -48,7 +48,7 @@ absl::Status List(const v1::ListCompactionsRequest& request,
                   v1::ListCompactionsResponse* response) {
   SKEP_ASSIGN_OR_RETURN(state::ListCompactions command, wire::FromProto(request));
   const int64_t page = command.limit++;  // one more shows whether there is a next page
-  for (const CompactionRow& row : context.state.Compactions(command)) {
+  for (const CompactionRow& row : context.state.compactions().List(command)) {
     if (response->compactions_size() == page) {
       const int64_t last = response->compactions(response->compactions_size() - 1).compaction_id();
       response->set_next_page_token(
@@ -64,9 +64,9 @@ absl::Status Cancel(const v1::CancelCompactionRequest& request,
                     Context& context,
                     v1::CancelCompactionResponse* response) {
   SKEP_RETURN_IF_ERROR(wire::CheckId("compaction_id", request.compaction_id()));
-  SKEP_ASSIGN_OR_RETURN(
-      const CompactionRow row,
-      context.state.Cancel(CompactionId(request.compaction_id()), context.now, context.unit));
+  SKEP_ASSIGN_OR_RETURN(const CompactionRow row,
+                        context.state.compactions().Cancel(
+                            CompactionId(request.compaction_id()), context.now, context.unit));
   wire::ToProto(row, response->mutable_compaction());
   return absl::OkStatus();
 }

@@ -107,7 +107,7 @@ absl::Status LockView(const v1::LockViewRebuildRequest& request,
                       v1::LockViewRebuildResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::LockViewRebuild command, wire::FromProto(request));
   SKEP_ASSIGN_OR_RETURN(const state::ViewLockAnswer answer,
-                        context.state.LockView(command, context.now, context.unit));
+                        context.state.views().LockView(command, context.now, context.unit));
   wire::ToProto(answer, response);
   return absl::OkStatus();
 }
@@ -117,7 +117,7 @@ absl::Status List(const v1::ListLocksRequest& request,
                   v1::ListLocksResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::ListLocks command, wire::FromProto(request));
   if (command.after.is_none()) {
-    for (const state::ViewLock& view : context.state.ViewLocks(command)) {
+    for (const state::ViewLock& view : context.state.views().ViewLocks(command)) {
       wire::ToProto(view, response->add_view_rebuilds());
     }
   }

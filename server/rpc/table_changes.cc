@@ -11,6 +11,7 @@
 #include "proto/wire/base_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/table_location.h"
+#include "server/state/locations/locations.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -47,8 +48,11 @@ using Creation = std::shared_ptr<Change<state::CreateTable>>;
 using Registration = std::shared_ptr<Change<state::ReserveTable>>;
 
 void GiveUp(loop::LoopPort& port, const TableName& name) {
-  port.Run([name](state::State& state, state::Now, state::Unit&) { state.DropReservation(name); },
-           [](const absl::Status&) {});
+  port.Run(
+      [name](state::State& state, state::Now, state::Unit&) {
+        state.catalog().DropReservation(name);
+      },
+      [](const absl::Status&) {});
 }
 
 template <class Shared>
@@ -80,12 +84,12 @@ void Create(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
         const state::CreateTable& command = change->command;
-        if (command.has_files()) state.DropReservation(command.name);
-        change->info = state.Create(command, now, unit);
+        if (command.has_files()) state.catalog().DropReservation(command.name);
+        change->info = state.catalog().Create(command, now, unit);
         if (change->info.ok() || !change->made_directory) return;
         // Keeps other tables out of the directory until it is removed.
         change->reserved =
-            state.Reserve({command.name, command.location, command.request}, now, unit);
+            state.catalog().Reserve({command.name, command.location, command.request}, now, unit);
       },
       [change](const absl::Status& status) {
         const bool refused = status.ok() && !change->info.ok();
@@ -178,19 +182,19 @@ void ReserveForCreation(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
         state::CreateTable& command = change->command;
-        if (!change->occupied.empty()) state.DropReservation(command.name);
+        if (!change->occupied.empty()) state.catalog().DropReservation(command.name);
         if (!change->default_location.empty()) {
-          command.location =
-              state.FreeDefaultLocation(command.name, change->default_location, change->occupied);
+          command.location = state.catalog().FreeDefaultLocation(
+              command.name, change->default_location, change->occupied);
         }
-        change->reserved = state.Reserve(
+        change->reserved = state.catalog().Reserve(
             {command.name, command.location, command.request, "", command.external}, now, unit);
         if (change->reserved.ok()) return;
         // A name that is taken: this is a repeat whose answer is on record or on its way, or it is
         // refused. Nothing is created.
         change->info = ReasonOf(change->reserved) == ErrorReason::kStoreBusy
                            ? absl::StatusOr<state::TableInfo>(change->reserved)
-                           : state.Create(command, now, unit);
+                           : state.catalog().Create(command, now, unit);
       },
       [change](const absl::Status& status) {
         if (status.ok() && change->reserved.ok()) {
@@ -213,8 +217,8 @@ void Register(const Registration& change, duties::RegisterScanResult findings) {
   change->dependencies.port.Run(
       [change, command = std::move(findings.command)](
           state::State& state, state::Now now, state::Unit& unit) {
-        change->info = state.Register(command, now, unit);
-        if (!change->info.ok()) state.DropReservation(command.name);
+        change->info = state.catalog().Register(command, now, unit);
+        if (!change->info.ok()) state.catalog().DropReservation(command.name);
       },
       [change](const absl::Status& status) {
         if (!status.ok()) return change->ticket.Refuse(status);
@@ -237,13 +241,13 @@ void Scan(const Registration& change) {
 // An engine, which sends attachments, registers only the files that it has just written.
 void RecallAbortedWrites(const state::State& state, const Registration& change) {
   if (change->command.attachments.empty())
-    change->scan.known_aborted = state.AbortedWriteIdsAt(change->command.location);
+    change->scan.known_aborted = state.locations().AbortedWriteIdsAt(change->command.location);
 }
 
 void ReserveForRegistration(const Registration& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
-        change->reserved = state.Reserve(change->command, now, unit);
+        change->reserved = state.catalog().Reserve(change->command, now, unit);
         RecallAbortedWrites(state, change);
       },
       [change](const absl::Status& status) {
@@ -273,7 +277,8 @@ void AnswerInspection(const Registration& change, const duties::RegisterScanResu
 void Inspect(const Registration& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now, state::Unit&) {
-        change->reserved = state.CheckFree(change->command.name, change->command.location);
+        change->reserved =
+            state.catalog().CheckFree(change->command.name, change->command.location);
         RecallAbortedWrites(state, change);
       },
       [change](const absl::Status& status) {

@@ -30,7 +30,7 @@ absl::Status Create(const Dependencies& d,
                     const v1::CreateTableRequest& request,
                     Context& context) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
-  const auto database = context.state.FindDatabase(command.name.database);
+  const auto database = context.state.catalog().FindDatabase(command.name.database);
   CreateTable(d,
               std::move(command),
               database ? database->location : "",
@@ -75,7 +75,7 @@ absl::Status Get(const Dependencies& d,
   SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("txn_id", request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
-      context.state.GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
+      context.state.catalog().GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
   if (info.has_partition_storage && !request.knows_partition_storage()) {
     return MakeError(ErrorReason::kNotSupported,
                      name.ToString() +
@@ -104,7 +104,7 @@ absl::Status List(const v1::ListTablesRequest& request,
   wire::PageBytes bytes;
   bool full = false;
   int64_t seen = 0;
-  for (const state::TableInfo& info : context.state.Tables(database, after, page + 1)) {
+  for (const state::TableInfo& info : context.state.catalog().Tables(database, after, page + 1)) {
     if (full || seen++ == page) {
       response->set_next_page_token(wire::MakePageToken(wire::FilterOf(request), last));
       break;
@@ -126,12 +126,13 @@ absl::StatusOr<int64_t> AddStorage(const v1::ListPartitionsRequest& request,
                                    v1::ListPartitionsResponse* response) {
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
-      context.state.GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
+      context.state.catalog().GetTable(name, TxnId(request.txn_id()), context.now, context.unit));
   wire::PageBytes bytes;
   int64_t count = 0;
   for (const std::string& partition : partitions) {
     ++count;
-    const StoredPartition stored{partition, context.state.StorageOf(info.row.id, partition)};
+    const StoredPartition stored{partition,
+                                 context.state.catalog().StorageOf(info.row.id, partition)};
     if (stored.storage == PartitionStorage()) continue;
     v1::Partition* const added = response->add_storage();
     wire::ToProto(stored, added);
@@ -150,7 +151,7 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
   SKEP_ASSIGN_OR_RETURN(
       std::vector<std::string> found,
-      context.state.Partitions(
+      context.state.catalog().Partitions(
           name, TxnId(request.txn_id()), after, page + 1, context.now, context.unit));
   int64_t count = std::min<int64_t>(page, std::ssize(found));
   if (request.with_storage()) {
@@ -170,7 +171,7 @@ absl::Status Drop(const Dependencies& d, const v1::DropTableRequest& request, Co
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
   const auto drop = [name, txn = TxnId(request.txn_id()), lock = LockId(request.lock_id())](
                         state::State& state, state::Now now, state::Unit& unit) {
-    return state.Drop(txn, name, now, unit, lock);
+    return state.catalog().Drop(txn, name, now, unit, lock);
   };
   return RunInKnownRoot(
       d, name, context, drop, [](Ticket& ticket) { ticket.Reply(v1::DropTableResponse()); });
@@ -180,9 +181,10 @@ absl::Status SetProperties(const v1::SetTablePropertiesRequest& request,
                            Context& context,
                            v1::SetTablePropertiesResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const wire::SetProperties command, wire::FromProto(request));
-  SKEP_RETURN_IF_ERROR(context.state.SetProperties(
+  SKEP_RETURN_IF_ERROR(context.state.catalog().SetProperties(
       command.name, command.set, command.unset, context.now, context.unit));
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, context.state.GetTable(command.name));
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info,
+                        context.state.catalog().GetTable(command.name));
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }

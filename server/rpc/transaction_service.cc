@@ -49,7 +49,7 @@ absl::Status List(const v1::ListTransactionsRequest& request,
   SKEP_ASSIGN_OR_RETURN(state::ListTxns command, wire::FromProto(request));
   if (request.has_table()) {
     SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
-    SKEP_ASSIGN_OR_RETURN(const state::TableInfo table, context.state.GetTable(name));
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo table, context.state.catalog().GetTable(name));
     command.table = table.row.id;
   }
   const int64_t page = command.limit++;  // one more shows whether there is a next page

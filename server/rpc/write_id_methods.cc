@@ -46,8 +46,9 @@ absl::Status GetChanges(const v1::GetTableChangesRequest& request,
                         Context& context,
                         v1::GetTableChangesResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::GetTableChanges command, wire::FromProto(request));
-  SKEP_ASSIGN_OR_RETURN(const state::TableChanges changes,
-                        context.state.TableChangesSince(command, context.now, context.unit));
+  SKEP_ASSIGN_OR_RETURN(
+      const state::TableChanges changes,
+      context.state.views().TableChangesSince(command, context.now, context.unit));
   wire::ToProto(changes, response);
   return absl::OkStatus();
 }

@@ -14,18 +14,26 @@
 #include <vector>
 
 #include "server/state/catalog/attachment_map.h"
-#include "server/state/catalog/file_records.h"
+#include "server/state/catalog/catalog.h"
 #include "server/state/catalog/registry.h"
-#include "server/state/catalog/retired_locations.h"
 #include "server/state/catalog/row_changes.h"
+#include "server/state/catalog/views.h"
 #include "server/state/compaction/changes.h"
 #include "server/state/compaction/compaction_queue.h"
+#include "server/state/compaction/compactions.h"
 #include "server/state/compaction/pins.h"
+#include "server/state/files/file_records.h"
+#include "server/state/files/files.h"
+#include "server/state/history/history.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/state/leases.h"
+#include "server/state/locations/locations.h"
+#include "server/state/locations/retired_locations.h"
 #include "server/state/locks/lock_rows.h"
 #include "server/state/locks/lock_table.h"
 #include "server/state/locks/view_locks.h"
 #include "server/state/notifications/recorder.h"
+#include "server/state/replicas/replicas.h"
 #include "server/state/requests.h"
 #include "server/state/shared_names.h"
 #include "server/state/state.h"
@@ -37,6 +45,7 @@
 #include "server/state/transactions/txn_table.h"
 #include "server/state/transactions/write_ids.h"
 #include "server/state/transactions/write_marks.h"
+#include "server/state/trash/trash.h"
 
 namespace skep::state {
 
@@ -46,6 +55,20 @@ struct State::Impl {
         limit(o.max_open_txns, o.max_open_txns_per_user),
         requests(o.request_ring),
         txn_leases(OpenTxnLeases(txns)) {}
+
+  struct Parts {
+    Impl& impl;
+    Catalog catalog{impl};
+    Views views{impl};
+    Locations locations{impl};
+    Files files{impl};
+    History history{impl};
+    Trash trash{impl};
+    Replicas replicas{impl};
+    HiveClients hive_clients{impl};
+    Compactions compactions{impl};
+  };
+  Parts parts{*this};
 
   Options options;
   CommitSeq published;  // the last durable unit

@@ -9,13 +9,32 @@ namespace skep::state {
 State::State(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 State::~State() = default;
 
+Catalog& State::catalog() { return impl_->parts.catalog; }
+const Catalog& State::catalog() const { return impl_->parts.catalog; }
+Views& State::views() { return impl_->parts.views; }
+const Views& State::views() const { return impl_->parts.views; }
+Locations& State::locations() { return impl_->parts.locations; }
+const Locations& State::locations() const { return impl_->parts.locations; }
+Files& State::files() { return impl_->parts.files; }
+const Files& State::files() const { return impl_->parts.files; }
+History& State::history() { return impl_->parts.history; }
+const History& State::history() const { return impl_->parts.history; }
+Trash& State::trash() { return impl_->parts.trash; }
+const Trash& State::trash() const { return impl_->parts.trash; }
+Replicas& State::replicas() { return impl_->parts.replicas; }
+const Replicas& State::replicas() const { return impl_->parts.replicas; }
+HiveClients& State::hive_clients() { return impl_->parts.hive_clients; }
+const HiveClients& State::hive_clients() const { return impl_->parts.hive_clients; }
+Compactions& State::compactions() { return impl_->parts.compactions; }
+const Compactions& State::compactions() const { return impl_->parts.compactions; }
+
 Unit State::Begin(Effects memory, std::vector<Event> event_memory) const {
   return Unit(impl_->published.Next(), std::move(memory), std::move(event_memory));
 }
 
 void State::EndCommand(Now now, Unit& unit) { impl_->recorder.EndCommand(now.wall, unit); }
 
-const NotificationLog& State::notifications() const { return impl_->notifications; }
+const NotificationLog& HiveClients::notifications() const { return impl_->notifications; }
 
 void State::Seal(Unit& unit) {
   Impl& s = *impl_;

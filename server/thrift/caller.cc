@@ -77,7 +77,7 @@ std::optional<hive::CatalogTable> Caller::FindTable(Text database, Text table) {
   absl::StatusOr<state::TableInfo> info;
   const absl::Status status =
       TryCall(request, &response, [&](const state::State& state, state::Now) {
-        info = state.GetTable(*name);
+        info = state.catalog().GetTable(*name);
       });
   if (ReasonOf(status) == ErrorReason::kNoSuchTable) return std::nullopt;
   Check(status);
@@ -110,8 +110,9 @@ std::optional<hive::CatalogDatabase> Caller::FindDatabase(Text name) {
   if (database.empty()) return std::nullopt;
   Check(backend_.Authorize(peer(), "ListDatabases", {}));
   const auto [row, fields] = Read([&](const state::State& state) {
-    return std::pair(state.FindDatabase(database),
-                     std::string(state.AttachmentOf(TableId(), database, hive::kFieldsKey)));
+    return std::pair(
+        state.catalog().FindDatabase(database),
+        std::string(state.catalog().AttachmentOf(TableId(), database, hive::kFieldsKey)));
   });
   if (!row && database != "default") return std::nullopt;
   hive::CatalogDatabase found{row.value_or(DatabaseRow{.name = database}),

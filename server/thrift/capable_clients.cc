@@ -1,5 +1,6 @@
 #include "server/thrift/capable_clients.h"
 
+#include "server/state/hive/hive_clients.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::thrift {
@@ -22,7 +23,7 @@ void CapableClients::Add(const loop::Peer& peer) {
     if (!added_.insert(client).second) return;
   }
   const auto note = [&](state::State& state, state::Now, state::Unit& unit) {
-    state.NoteCapableClient(client, unit);
+    state.hive_clients().NoteCapableClient(client, unit);
     return absl::OkStatus();
   };
   backend_.Run(note).IgnoreError();  // a full store must not fail a lookup
@@ -36,7 +37,7 @@ absl::StatusOr<bool> CapableClients::Contains(const loop::Peer& peer) {
   }
   bool is_stored = false;
   SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
-    is_stored = state.IsCapableClient(client);
+    is_stored = state.hive_clients().IsCapableClient(client);
     return absl::OkStatus();
   }));
   return is_stored;

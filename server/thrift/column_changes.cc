@@ -32,7 +32,7 @@ Properties CheckFiles(Caller& caller,
   const TableRow& row = catalog.row;
   const Environment& environment = caller.environment();
   const state::TableView view =
-      Check(caller.Read([&](const state::State& state) { return state.View(row.id); }));
+      Check(caller.Read([&](const state::State& state) { return state.catalog().View(row.id); }));
   TablePartitions partitions(caller, catalog);
   table::StoredColumnCheck check(environment.fs, row, change, /*trino_readers=*/true);
   for (const auto& [name, storage] : row.schema.partition_columns.empty()

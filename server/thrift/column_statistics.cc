@@ -74,7 +74,7 @@ StatisticsByPartition ReadStatistics(Caller& caller,
       Attachments found;
       for (size_t i = first; i < std::min(partitions.size(), first + kPartitionsPerRead); ++i) {
         for (Text key : keys) {
-          const std::string_view value = state.AttachmentOf(table.id, partitions[i], key);
+          const std::string_view value = state.catalog().AttachmentOf(table.id, partitions[i], key);
           if (!value.empty()) found.push_back({partitions[i], "", std::string(value)});
         }
       }

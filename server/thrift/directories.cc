@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/table_move.h"
+#include "server/state/locations/locations.h"
 #include "server/thrift/object_tree.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -60,11 +61,11 @@ std::string_view ObstacleToRemoving(Caller& caller,
   const int own = (fs::IsInside(table.location, directory) ? 1 : 0) +
                   (listed && !partition.storage.location.empty() ? 1 : 0);
   return caller.Read([&](const state::State& state) {
-    const auto has_location = [&](Text path) { return state.UsersOf(path) > own; };
+    const auto has_location = [&](Text path) { return state.locations().UsersOf(path) > own; };
     const auto has_partition = [&](Text name) {
-      if (state.HasPartition(table.name, name))
-        return state.StorageOf(table.id, name).location.empty();
-      const auto next = state.Partitions(table.name, name + "/", 1).value_or(Strings());
+      if (state.catalog().HasPartition(table.name, name))
+        return state.catalog().StorageOf(table.id, name).location.empty();
+      const auto next = state.catalog().Partitions(table.name, name + "/", 1).value_or(Strings());
       return !next.empty() && next[0].starts_with(name + "/");
     };
     return table::ObstacleToRemoving(table, partition, {has_location, has_partition});
@@ -96,14 +97,16 @@ std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
   // There, a dropped table has left its files, and the daemon cannot look.
   const bool outside = !IsInWarehouse(caller.environment(), wanted);
   // Once it has forgotten some of those, only a number that was never given out is safe.
-  const bool forgetful =
-      outside && caller.Read([](const state::State& state) { return state.IsRetired(""); });
+  const bool forgetful = outside && caller.Read([](const state::State& state) {
+    return state.locations().IsRetired("");
+  });
   for (int version = forgetful ? caller.WallSeconds() : 0;; ++version) {
     const bool found = caller.Read([&](const state::State& state) {
       // If a table lies around them all, the caller gets the error that names it.
-      if (!state.CheckFree({}, wanted + ".v0").ok()) return false;
-      while (((vacancy == Vacancy::kNeverUsed || outside) && state.IsRetired(candidate(version))) ||
-             !state.CheckFree({}, candidate(version)).ok())
+      if (!state.catalog().CheckFree({}, wanted + ".v0").ok()) return false;
+      while (((vacancy == Vacancy::kNeverUsed || outside) &&
+              state.locations().IsRetired(candidate(version))) ||
+             !state.catalog().CheckFree({}, candidate(version)).ok())
         ++version;
       return true;
     });
@@ -144,7 +147,7 @@ TableMove::~TableMove() {
 
 void TableMove::MoveTo(Text target) {
   absl::Status status = caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    return state.BeginMove(table_, target, unit);
+    return state.locations().BeginMove(table_, target, unit);
   });
   if (!status.ok()) return LogKept(location_, MessageOf(status));
   // If the outcome cannot be told or stored, the table stays suspended until the next start.
@@ -172,8 +175,8 @@ absl::Status TableMove::CopyTo(Text target) {
     return copied;
   }
   SKEP_RETURN_IF_ERROR(caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    state.FinishMove(table_, true, unit);
-    state.BeginMove(table_, source, unit).IgnoreError();
+    state.locations().FinishMove(table_, true, unit);
+    state.locations().BeginMove(table_, source, unit).IgnoreError();
     return absl::OkStatus();
   }));
   location_ = target;
@@ -182,7 +185,7 @@ absl::Status TableMove::CopyTo(Text target) {
 
 absl::Status TableMove::Finish(bool moved) {
   return caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    state.FinishMove(table_, moved, unit);
+    state.locations().FinishMove(table_, moved, unit);
     return absl::OkStatus();
   });
 }
@@ -250,12 +253,12 @@ void RemoveDroppedTable(Caller& caller, const TableRow& table) {
   const state::ReserveTable reserve{
       {table.name.database, "(dropped table " + table.id.ToString() + ")"}, table.location};
   absl::Status status = caller.Run([&](state::State& state, state::Now now, state::Unit& unit) {
-    return state.Reserve(reserve, now, unit);
+    return state.catalog().Reserve(reserve, now, unit);
   });
   if (status.ok()) status = RemoveLogged(caller.environment().fs, table.location);
   if (!status.ok()) LogKept(table.location, MessageOf(status));
   Check(caller.Run([&](state::State& state, state::Now, state::Unit&) {
-    state.DropReservation(reserve.name);
+    state.catalog().DropReservation(reserve.name);
     return absl::OkStatus();
   }));
 }

@@ -7,6 +7,7 @@
 #include <thrift/transport/TServerSocket.h>
 
 #include "server/loop/peer.h"
+#include "server/state/hive/delegation_tokens.h"
 #include "server/thrift/thrift_server.h"
 
 namespace skep::thrift {

@@ -8,6 +8,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
 #include "server/state/errors.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/base/text.h"
@@ -79,7 +80,7 @@ void TablePartitions::AddToTransactional(const Partitions& partitions) {
       Check(wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
   caller_.Read([&](const state::State& state) {
     return std::erase_if(fields, [&](const Attachment& one) {
-      return !state.HasPartition(table_.name, one.partition);
+      return !state.catalog().HasPartition(table_.name, one.partition);
     });
   });
   caller_.Attach(table_.name, fields);
@@ -167,8 +168,9 @@ void TablePartitions::Rename(Text name, hive::Partition partition) {
   StampPartition(partition, caller_.WallSeconds());
   v1::SetPartitionsRequest request = RequestToSet({&partition, 1});
   if (!moves) request.add_drop(name);
-  Attachments kept = caller_.Read(
-      [&](const state::State& state) { return state.AttachmentsOf(table_.id, name, ""); });
+  Attachments kept = caller_.Read([&](const state::State& state) {
+    return state.catalog().AttachmentsOf(table_.id, name, "");
+  });
   std::erase_if(kept, [](const Attachment& one) { return one.key == hive::kFieldsKey; });
   for (Attachment& one : kept) one.partition = new_name;
   wire::ToProto(kept, request.mutable_attachments());
@@ -295,7 +297,9 @@ void TablePartitions::Truncate(const Strings& names, WriteId write_id) {
   if (IsTransactional(table_.kind)) {
     if (write_id.is_none()) return OverwriteAndCommit(names, /*drops=*/false);
     const TxnId txn = caller_.Read([&](const state::State& state) {
-      return state.FindTable(table_.id) == nullptr ? TxnId() : state.WriterOf(table_.id, write_id);
+      return state.catalog().FindTable(table_.id) == nullptr
+                 ? TxnId()
+                 : state.hive_clients().WriterOf(table_.id, write_id);
     });
     if (txn.is_none())
       Check(MakeError(ErrorReason::kInvalidRequest,

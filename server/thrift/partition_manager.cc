@@ -8,6 +8,7 @@
 
 #include "proto/hive/attachments.h"
 #include "proto/hive/table_conversion.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/base/log.h"
@@ -135,8 +136,8 @@ class ManagedTable {
   // They are partitions already, but readers of the notification log have yet to hear of them.
   void AnnounceDirectories() {
     const auto [has_log, marks] = caller_.Read([&](const state::State& state) {
-      return std::pair(state.notifications().enabled(),
-                       state.AttachmentsOf(table_.id, "", kAnnouncedKey));
+      return std::pair(state.hive_clients().notifications().enabled(),
+                       state.catalog().AttachmentsOf(table_.id, "", kAnnouncedKey));
     });
     if (!has_log) return;
     std::set<std::string> announced;
@@ -168,8 +169,9 @@ class ManagedTable {
       Attachment seen =
           in_catalog ? Attachment{name, kFirstSeenKey} : Attachment{"", kFirstSeenKey + name};
       const auto [fields, stamp] = caller_.Read([&](const state::State& state) {
-        return std::pair(std::string(state.AttachmentOf(table_.id, name, hive::kFieldsKey)),
-                         std::string(state.AttachmentOf(table_.id, seen.partition, seen.key)));
+        return std::pair(
+            std::string(state.catalog().AttachmentOf(table_.id, name, hive::kFieldsKey)),
+            std::string(state.catalog().AttachmentOf(table_.id, seen.partition, seen.key)));
       });
       int64_t& time = times[name] = Check(hive::Decode<hive::PartitionFields>(fields)).createTime;
       if (time == 0) time = ParseInt64(stamp).value_or(0);
@@ -184,7 +186,7 @@ class ManagedTable {
   // Of all directories, or of those that are gone, so that one that comes back is a new partition.
   void ForgetTimes(bool all) {
     Attachments stale = caller_.Read([&](const state::State& state) {
-      return state.AttachmentsOf(table_.id, "", kFirstSeenKey);
+      return state.catalog().AttachmentsOf(table_.id, "", kFirstSeenKey);
     });
     if (stale.empty()) return;
     const Strings names = all ? Strings() : partitions_.Names({});
@@ -283,7 +285,7 @@ std::vector<TableName> PartitionManager::ListManagedTables() {
   std::string after;
   do {
     after = caller.Read([&](const state::State& state) {
-      const std::vector<state::TableInfo> page = state.Tables("", after, kTablesPerPage);
+      const std::vector<state::TableInfo> page = state.catalog().Tables("", after, kTablesPerPage);
       for (const state::TableInfo& table : page) {
         if (HasManagedPartitions(table.row)) names.push_back(table.row.name);
       }

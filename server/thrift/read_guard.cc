@@ -10,6 +10,7 @@
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
+#include "server/state/compaction/compactions.h"
 #include "server/thrift/misread_definitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -51,14 +52,14 @@ absl::Status ReadGuard::Resolve(const state::State& state,
                                 const TableName& table,
                                 const std::set<std::string>& partitions,
                                 Scan& scan) {
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.GetTable(table));
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.catalog().GetTable(table));
   if (!IsTransactional(info.row.kind)) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(scan.now, state.View(info.row.id));
+  SKEP_ASSIGN_OR_RETURN(scan.now, state.catalog().View(info.row.id));
   scan.write_ids = scan.now.write_ids;
-  scan.damaged = state.DamagedPartitions(info.row.id);
+  scan.damaged = state.files().DamagedPartitions(info.row.id);
   // A lock may spell a partition differently from its directory.
   const auto is_directory = [&](const std::string& name) {
-    return state.HasPartition(table, name);
+    return state.catalog().HasPartition(table, name);
   };
   std::vector<std::string> names(partitions.begin(), partitions.end());
   if (names.empty() || partitions.contains("") || !std::ranges::all_of(names, is_directory)) {
@@ -66,7 +67,8 @@ absl::Status ReadGuard::Resolve(const state::State& state,
     names = std::move(facts.partitions);
   }
   for (const std::string& name : names) {
-    SKEP_ASSIGN_OR_RETURN(scan.partitions.emplace_back(), state.RecordOf(info.row.id, name));
+    SKEP_ASSIGN_OR_RETURN(scan.partitions.emplace_back(),
+                          state.files().RecordOf(info.row.id, name));
   }
   return absl::OkStatus();
 }
@@ -191,9 +193,9 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
     // After a cleaning, `record` may be out of date. The call then fails without raising an alert,
     // and Trino repeats it.
     SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now time, state::Unit& unit) {
-      const absl::StatusOr<state::TableView> later = state.View(now.table.id);
+      const absl::StatusOr<state::TableView> later = state.catalog().View(now.table.id);
       if (later.ok() && later->table.cleaned_seq <= now.write_ids.seq)
-        state.UpdateRecord(audit->update, time, unit);
+        state.files().UpdateRecord(audit->update, time, unit);
       return later.status();
     }));
     SKEP_RETURN_IF_ERROR(audit->update.damage.value_or(absl::OkStatus()));
@@ -212,7 +214,7 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
         history.table = table.name;
         history.partition = partition;
         history.limit = INT32_MAX;
-        const std::vector<CompactionRow> rows = state.Compactions(history);
+        const std::vector<CompactionRow> rows = state.compactions().List(history);
         const bool under_way = std::ranges::any_of(rows, [](const CompactionRow& row) {
           return row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking;
         });
@@ -221,13 +223,13 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
           return absl::FailedPreconditionError(obstacle->reason);
         }
         SKEP_ASSIGN_OR_RETURN(const state::EnqueuedCompaction queued,
-                              state.Enqueue({.table = table.name,
-                                             .partition = partition,
-                                             .type = CompactionType::kMajor,
-                                             .initiator = "metastore endpoint",
-                                             .reason = cause},
-                                            now,
-                                            unit));
+                              state.compactions().Enqueue({.table = table.name,
+                                                           .partition = partition,
+                                                           .type = CompactionType::kMajor,
+                                                           .initiator = "metastore endpoint",
+                                                           .reason = cause},
+                                                          now,
+                                                          unit));
         id = queued.id;
         return absl::OkStatus();
       });

@@ -25,7 +25,7 @@ constexpr size_t kMostColumnsInReply = 8'000'000;
 constexpr size_t kColumnsPerPartition = 12;  // what the rest of one weighs
 
 absl::Status CheckStillThere(const state::State& state, const TableRow& table) {
-  const TableRow* const now = state.FindTable(table.name);
+  const TableRow* const now = state.catalog().FindTable(table.name);
   return now != nullptr && now->id == table.id
              ? absl::OkStatus()
              : state::NoSuchTable(table.name, "it has just been dropped or renamed");
@@ -40,7 +40,7 @@ TablePartitions::TablePartitions(Caller& caller, const hive::CatalogTable& table
           table,
           [this](Text key) {
             return caller_.Read([&](const state::State& state) {
-              return std::string(state.AttachmentOf(table_.id, "", key));
+              return std::string(state.catalog().AttachmentOf(table_.id, "", key));
             });
           },
           caller.abilities().MayLocate(table.row.kind)) {}
@@ -65,8 +65,9 @@ Strings TablePartitions::NamesOnDisk() {
                                                         table_.location,
                                                         table_.schema.partition_columns,
                                                         /*skip_others=*/true));
-  const Strings registered = Check(caller_.Read(
-      [&](const state::State& state) { return state.Partitions(table_.name, "", INT64_MAX); }));
+  const Strings registered = Check(caller_.Read([&](const state::State& state) {
+    return state.catalog().Partitions(table_.name, "", INT64_MAX);
+  }));
   Strings all;
   std::ranges::set_union(names, registered, std::back_inserter(all));
   return all;
@@ -92,7 +93,7 @@ Strings TablePartitions::Names(const Selection& selection) {
   while (!is_full() && (after < selection.prefix || after.starts_with(selection.prefix))) {
     Strings page = Check(caller_.Read([&](const state::State& state) -> absl::StatusOr<Strings> {
       if (absl::Status status = CheckStillThere(state, table_); !status.ok()) return status;
-      return state.Partitions(table_.name, after, Caller::kPageSize);
+      return state.catalog().Partitions(table_.name, after, Caller::kPageSize);
     }));
     const bool last = std::ssize(page) < Caller::kPageSize;
     if (!last) after = page.back();
@@ -114,9 +115,10 @@ std::vector<TablePartitions::Entry> TablePartitions::Fetch(Strings names) {
   for (size_t first = 0; first < names.size(); first += Caller::kPageSize) {
     Check(caller_.Read([&](const state::State& state) {
       for (size_t i = first; i < std::min(names.size(), first + Caller::kPageSize); ++i) {
-        if (!on_disk && !state.HasPartition(table_.name, names[i])) continue;
-        entries.push_back({{names[i], state.StorageOf(table_.id, names[i])},
-                           std::string(state.AttachmentOf(table_.id, names[i], hive::kFieldsKey))});
+        if (!on_disk && !state.catalog().HasPartition(table_.name, names[i])) continue;
+        entries.push_back(
+            {{names[i], state.catalog().StorageOf(table_.id, names[i])},
+             std::string(state.catalog().AttachmentOf(table_.id, names[i], hive::kFieldsKey))});
       }
       return CheckStillThere(state, table_);
     }));

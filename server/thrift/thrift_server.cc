@@ -8,6 +8,7 @@
 #include "proto/hive/attachments.h"
 #include "proto/hive/library.h"
 #include "proto/metastore/kerberos_transport.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/bounded_protocol.h"
 #include "server/thrift/handler.h"
 #include "server/thrift/listener.h"
@@ -45,7 +46,7 @@ absl::StatusOr<state::DelegationToken> FindUsableToken(Backend& backend,
                                                        const std::string& id) {
   std::optional<state::DelegationToken> token;
   SKEP_RETURN_IF_ERROR(backend.Run([&](state::State& state, state::Now now, state::Unit&) {
-    token = state.FindToken(id, now.wall);
+    token = state.hive_clients().FindToken(id, now.wall);
     return absl::OkStatus();
   }));
   if (!token) return MakeError(ErrorReason::kUnauthenticated, kUnknownToken);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "proto/hive/attachments.h"
+#include "server/state/catalog/views.h"
 #include "server/thrift/view_leftovers.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -40,7 +41,7 @@ BuildLists ParseBuildLists(std::string_view text) {
 int64_t ChecksumOfSources(const state::State& state, const TableRow& view) {
   std::string text;
   for (const TableName& name : SourcesOfHiveView(view.properties)) {
-    const TableRow* const source = state.FindTable(name);
+    const TableRow* const source = state.catalog().FindTable(name);
     if (source == nullptr) continue;
     text += " " + source->id.ToString() + " " + source->location;
     for (const Column& column : AllColumns(source->schema))
@@ -57,7 +58,7 @@ std::string LeftoverText(const hive::ViewBuild& build) {
 // The error says why `reader`, which may be none or have ended, cannot trust the last build.
 absl::StatusOr<hive::ViewBuild> TrustedBuild(
     state::State& state, const TableRow& view, TxnId reader, state::Now now, state::Unit& unit) {
-  const std::string_view stored = state.AttachmentOf(view.id, "", kBuildKey);
+  const std::string_view stored = state.catalog().AttachmentOf(view.id, "", kBuildKey);
   if (stored.empty()) return absl::NotFoundError("it was built with another metastore; rebuild it");
   SKEP_ASSIGN_OR_RETURN(hive::ViewBuild build, hive::Decode<hive::ViewBuild>(stored));
   if (build.sourcesChecksum != ChecksumOfSources(state, view))
@@ -80,7 +81,7 @@ hive::SourceTable SourceTableOf(const state::State& state, const TableName& name
   source.table.catName = "hive";
   source.table.dbName = name.database;
   source.table.tableName = name.table;
-  if (const TableRow* const row = state.FindTable(name)) {
+  if (const TableRow* const row = state.catalog().FindTable(name)) {
     if (IsTransactional(row->kind)) source.table.parameters["transactional"] = "true";
     if (const auto found = row->properties.find("storage_handler"); found != row->properties.end())
       source.table.parameters.insert(*found);
@@ -92,7 +93,7 @@ hive::SourceTable SourceTableOf(const state::State& state, const TableName& name
 bool WasWrittenAfter(const state::State& state,
                      const TableRow& view,
                      const hive::ViewBuild& build) {
-  const absl::StatusOr<state::TableView> now = state.View(view.id);
+  const absl::StatusOr<state::TableView> now = state.catalog().View(view.id);
   return !now.ok() || !now->write_ids.Shown().LiesWithin(0, build.lastWriteId);
 }
 
@@ -171,13 +172,14 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
       return absl::OkStatus();
     bool compacted = false;
     for (const TableName& name : SourcesOfHiveView(view.properties)) {
-      const TableRow* const source = state.FindTable(name);
+      const TableRow* const source = state.catalog().FindTable(name);
       if (source == nullptr || !IsTransactional(source->kind) || !built.tables.contains(name))
         return absl::OkStatus();
       WriteIdSnapshot& list = built.tables[name];
       list.table_id = source->id;
       list.seq = CommitSeq(build->snapshot);
-      SKEP_ASSIGN_OR_RETURN(const auto changes, state.TableChangesSince({{list}, {}}, now, unit));
+      SKEP_ASSIGN_OR_RETURN(const auto changes,
+                            state.views().TableChangesSince({{list}, {}}, now, unit));
       const state::TableChange& change = changes.tables[0];
       if (change.kind == state::TableChange::Kind::kUnchanged && HasRowIds(source->kind)) continue;
       // Hive finds the new rows by the write ids in their row ids.
@@ -196,7 +198,7 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
 void CheckNoLeftovers(Caller& caller, const TableRow& table) {
   if (!IsHiveView(table.properties)) return;
   const hive::ViewBuild build = Check(caller.Read([&](const state::State& state) {
-    return hive::Decode<hive::ViewBuild>(state.AttachmentOf(table.id, "", kBuildKey));
+    return hive::Decode<hive::ViewBuild>(state.catalog().AttachmentOf(table.id, "", kBuildKey));
   }));
   if (build.leftover.empty()) return;
   Throw<hive::MetaException>(fmt::format(

@@ -13,7 +13,7 @@ std::vector<TableRow> ViewIndex::All(Caller& caller) {
   std::string after;
   const auto step = [&](const state::State& state) {
     if (!complete_) {
-      const std::vector<state::TableInfo> page = state.Tables("", after, kTablesPerPage);
+      const std::vector<state::TableInfo> page = state.catalog().Tables("", after, kTablesPerPage);
       for (const state::TableInfo& table : page) {
         if (IsHiveView(table.row.properties)) views_.insert(table.row.id);
         after = table.row.name.ToString();
@@ -21,8 +21,8 @@ std::vector<TableRow> ViewIndex::All(Caller& caller) {
       complete_ = page.empty();
       return false;
     }
-    std::erase_if(views_, [&](TableId id) { return state.FindTable(id) == nullptr; });
-    for (const TableId id : views_) found.push_back(*state.FindTable(id));
+    std::erase_if(views_, [&](TableId id) { return state.catalog().FindTable(id) == nullptr; });
+    for (const TableId id : views_) found.push_back(*state.catalog().FindTable(id));
     return true;
   };
   for (bool done = false; !done;) done = caller.Read(step);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/acid/names.h"
@@ -34,9 +35,9 @@ Strings EmptyLeftoverPartitions(Caller& caller, const hive::CatalogTable& view, 
     SKEP_ASSIGN_OR_RETURN(const state::TxnInfo txn, state.GetTxn(builder, now));
     if (txn.open) began = txn.open->open_time;
     if (!IsTransactional(row.kind)) return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const state::TableView table, state.View(row.id));
+    SKEP_ASSIGN_OR_RETURN(const state::TableView table, state.catalog().View(row.id));
     for (const int64_t id : table.write_ids.ids.open) {
-      if (state.WriterOf(row.id, WriteId(id)) == builder) write_id = WriteId(id);
+      if (state.hive_clients().WriterOf(row.id, WriteId(id)) == builder) write_id = WriteId(id);
     }
     return absl::OkStatus();
   }));

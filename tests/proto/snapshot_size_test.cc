@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "proto/wire/snapshot_wire.h"
+#include "server/state/files/files.h"
 #include "server/state/state.h"
 
 namespace skep::wire {
@@ -25,7 +26,7 @@ TEST(SnapshotSize, DoesNotGrowWithCleanedAborts) {
   EXPECT_GT(SnapshotBytes(*state), size_t{4} << 20);
 
   state::Unit unit = state->Begin();
-  state->UnlistAbortedTxns(unit);
+  state->files().UnlistAbortedTxns(unit);
   state->Seal(unit);
   state->Published(unit);
   EXPECT_LT(SnapshotBytes(*state), 4096U);

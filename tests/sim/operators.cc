@@ -223,7 +223,7 @@ class Operator {
         .Ask<bool>(
             actor_,
             [id = rows.rbegin()->first](state::State& state, state::Now now, state::Unit& unit)
-                -> absl::StatusOr<bool> { return state.Cancel(id, now, unit).ok(); })
+                -> absl::StatusOr<bool> { return state.compactions().Cancel(id, now, unit).ok(); })
         .status()
         .IgnoreError();
   }

@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "server/duties/command_port.h"
+#include "server/state/compaction/compactions.h"
 #include "storage/model/errors.h"
 #include "storage/model/stored_state.h"
 #include "tests/testing/manual_clock.h"
@@ -77,7 +78,7 @@ class MemoryCommandPort final : public duties::CommandPort {
     state_->Published(unit);
     EXPECT_EQ(state_->ToStored(), stored_) << "the state and the store differ";
     state_->TakeNotices();
-    if (state_->WakesCompactors(unit) && changed_) changed_();
+    if (state_->compactions().WakesCompactors(unit) && changed_) changed_();
   }
 
   const state::Options options_;

@@ -32,15 +32,16 @@ struct FilesToRead {
 absl::StatusOr<FilesToRead> ChooseFiles(const state::State& state,
                                         const AuditRequest& request,
                                         const std::set<std::string>& suspects) {
-  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(request.table));
+  SKEP_ASSIGN_OR_RETURN(state::TableView view, state.catalog().View(request.table));
   FilesToRead files{.table = std::move(view.table)};
-  const std::set<std::string> damaged = state.DamagedPartitions(request.table);
+  const std::set<std::string> damaged = state.files().DamagedPartitions(request.table);
   for (const std::string& partition : request.partitions) {
     const std::string prefix = partition.empty() ? "" : partition + "/";
     const auto next = suspects.lower_bound(prefix);
     const bool has_suspect = next != suspects.end() && next->starts_with(prefix);
     if (!has_suspect && !damaged.contains(partition)) continue;
-    SKEP_ASSIGN_OR_RETURN(const FileRecord record, state.RecordOf(request.table, partition));
+    SKEP_ASSIGN_OR_RETURN(const FileRecord record,
+                          state.files().RecordOf(request.table, partition));
     for (const auto& [path, size] : record.files) {
       if (path.ends_with('/')) continue;
       if (!record.damaged.contains(path) && !suspects.contains(prefix + path)) continue;
@@ -64,8 +65,9 @@ class ContentAudit {
   void Examine(const FileRow& row) { report_.unreadable.Update(Read(row)); }
 
   AuditReport Store(state::State& state, state::Now now, state::Unit& unit) {
-    for (const state::FileCheck& check : checks_) state.NoteFileCheck(check, now, unit);
-    for (const state::RecordUpdate& update : updates_) state.UpdateRecord(update, now, unit);
+    for (const state::FileCheck& check : checks_) state.files().NoteFileCheck(check, now, unit);
+    for (const state::RecordUpdate& update : updates_)
+      state.files().UpdateRecord(update, now, unit);
     return std::move(report_);
   }
 

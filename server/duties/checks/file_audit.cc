@@ -8,6 +8,7 @@
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
 #include "server/duties/table_facts.h"
+#include "server/state/compaction/compactions.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -133,13 +134,13 @@ absl::StatusOr<bool> ChangedSince(const state::State& state,
                                   const TableRow& table,
                                   const std::vector<PartitionAudit>& audits,
                                   CommitSeq seq) {
-  bool changed = state.LastRowChange(table.id) > seq;
+  bool changed = state.files().LastRowChange(table.id) > seq;
   for (const PartitionAudit& audit : audits) {
     if (audit.problems.empty()) continue;
     changed |= audit.output_may_appear;
     const std::string& partition = audit.update.partition;
-    for (const CompactionRow& row :
-         state.Compactions({.table = table.name, .partition = partition, .limit = INT32_MAX})) {
+    for (const CompactionRow& row : state.compactions().List(
+             {.table = table.name, .partition = partition, .limit = INT32_MAX})) {
       changed |= row.published_seq > seq;
       if (row.state != CompactionState::kWorking) continue;
       return MakeError(ErrorReason::kOperationNotAllowed,
@@ -188,10 +189,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         executor_,
         [table = request_.table, names = std::move(names)](
             state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Batch> {
-          Batch batch{.damaged = state.DamagedPartitions(table)};
-          SKEP_ASSIGN_OR_RETURN(batch.view, state.View(table));
+          Batch batch{.damaged = state.files().DamagedPartitions(table)};
+          SKEP_ASSIGN_OR_RETURN(batch.view, state.catalog().View(table));
           for (const std::string& name : names) {
-            SKEP_ASSIGN_OR_RETURN(batch.records.emplace_back(), state.RecordOf(table, name));
+            SKEP_ASSIGN_OR_RETURN(batch.records.emplace_back(),
+                                  state.files().RecordOf(table, name));
           }
           return batch;
         },
@@ -240,12 +242,13 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         executor_,
         [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
-          SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.View(table));
+          SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(table));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
           const bool stale = changed || now.table.cleaned_seq > seq;
           for (const PartitionAudit& audit : *audits) {
-            if (!stale || audit.problems.empty()) state.UpdateRecord(audit.update, time, unit);
+            if (!stale || audit.problems.empty())
+              state.files().UpdateRecord(audit.update, time, unit);
           }
           return stale;
         },

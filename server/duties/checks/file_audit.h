@@ -13,6 +13,8 @@
 #include <absl/status/statusor.h>
 
 #include "server/duties/command_port.h"
+#include "server/state/catalog/catalog.h"
+#include "server/state/files/files.h"
 #include "storage/base/executor.h"
 #include "storage/table/record/recorded_files.h"
 

@@ -7,7 +7,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "server/state/catalog/dropped_contents.h"
+#include "server/state/trash/dropped_contents.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::duties {

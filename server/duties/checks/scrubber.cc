@@ -48,7 +48,7 @@ void Scrubber::Pass() {
   std::erase_if(retry_at_, [&](const auto& entry) { return entry.second <= began_; });
   Ask<std::vector<TableId>>(
       [](state::State& state, state::Now, state::Unit&) {
-        return Transformed(state.SweepTargets(), &state::SweepTarget::id);
+        return Transformed(state.files().SweepTargets(), &state::SweepTarget::id);
       },
       [this](absl::StatusOr<std::vector<TableId>> tables) {
         if (!tables.ok()) return Finish(tables.status());
@@ -72,7 +72,7 @@ void Scrubber::ListNextTable() {
       [some = std::move(some), cutoff = cutoff_](state::State& state, state::Now, state::Unit&) {
         std::vector<state::DuePartition> due;
         for (const TableId table : some) {
-          std::ranges::move(state.DuePartitions(table, cutoff), std::back_inserter(due));
+          std::ranges::move(state.files().DuePartitions(table, cutoff), std::back_inserter(due));
         }
         return due;
       },
@@ -98,9 +98,10 @@ void Scrubber::NextPartition() {
       [next, cutoff = cutoff_](
           state::State& state, state::Now, state::Unit&) -> absl::StatusOr<DueFiles> {
         // The store may be the wrong one, or the directory may be moving.
-        SKEP_RETURN_IF_ERROR(state.CheckNotSuspended(next.table));
-        SKEP_ASSIGN_OR_RETURN(state::TableView view, state.View(next.table));
-        return DueFiles{std::move(view.table), state.DueFiles(next.table, next.partition, cutoff)};
+        SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(next.table));
+        SKEP_ASSIGN_OR_RETURN(state::TableView view, state.catalog().View(next.table));
+        return DueFiles{std::move(view.table),
+                        state.files().DueFiles(next.table, next.partition, cutoff)};
       },
       [this, table = next.table](absl::StatusOr<DueFiles> files) {
         if (!files.ok()) {
@@ -208,7 +209,7 @@ void Scrubber::StoreChecks() {
   AskStatus(
       [checks = std::exchange(checks_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
-        for (const state::FileCheck& check : checks) state.NoteFileCheck(check, now, unit);
+        for (const state::FileCheck& check : checks) state.files().NoteFileCheck(check, now, unit);
         return absl::OkStatus();
       },
       [this](const absl::Status& status) {

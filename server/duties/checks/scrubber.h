@@ -12,6 +12,7 @@
 
 #include "server/duties/duty.h"
 #include "server/duties/duty_status.h"
+#include "server/state/files/files.h"
 #include "storage/table/record/file_verifier.h"
 
 namespace skep::duties {

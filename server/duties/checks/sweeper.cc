@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "server/duties/abandoned_work.h"
+#include "server/state/compaction/compactions.h"
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -85,7 +86,7 @@ Sweeper::Sweeper(
 
 void Sweeper::Pass() {
   Ask<std::vector<state::SweepTarget>>(
-      [](state::State& state, state::Now, state::Unit&) { return state.SweepTargets(); },
+      [](state::State& state, state::Now, state::Unit&) { return state.files().SweepTargets(); },
       [this](const absl::StatusOr<std::vector<state::SweepTarget>>& targets) {
         if (!targets.ok()) return Finish(targets.status());
         std::map<TableId, Visit> before = std::exchange(visits_, {});  // without dropped tables
@@ -136,7 +137,7 @@ void Sweeper::VisitNext() {
   Ask<Facts>(
       [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
-        const bool in_service = state.CheckNotSuspended(facts.table.id).ok();
+        const bool in_service = state.files().CheckNotSuspended(facts.table.id).ok();
         return Facts(std::move(facts), in_service);
       },
       [this](absl::StatusOr<Facts> facts) {
@@ -176,9 +177,9 @@ void Sweeper::Audit() {
   }
   Ask<std::vector<std::string>>(
       [table](state::State& state, state::Now, state::Unit& unit) {
-        state.SuspendTable(table, absl::OkStatus());
-        state.BeginRecording(table, unit);
-        return state.StoredPartitions(table);
+        state.files().SuspendTable(table, absl::OkStatus());
+        state.files().BeginRecording(table, unit);
+        return state.files().StoredPartitions(table);
       },
       [this,
        request = std::move(request)](absl::StatusOr<std::vector<std::string>> partitions) mutable {
@@ -212,17 +213,20 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
        erases,
        to_erase = erases ? PartitionsToErase() : std::vector<std::string>()](
           state::State& state, state::Now now, state::Unit& unit) {
-        state.FinishRecording(table, unseen, unit);
+        state.files().FinishRecording(table, unseen, unit);
         for (const std::string& partition : to_erase) {
           const state::EnqueueCompaction command{.table = name,
                                                  .partition = partition,
                                                  .initiator = "sweeper",
                                                  .reason = std::string(kEraseWithinProperty)};
-          state.Enqueue(command, now, unit).IgnoreError();  // a later visit tries again
+          state.compactions()
+              .Enqueue(command, now, unit)
+              .IgnoreError();  // a later visit tries again
         }
-        Findings findings{state.DamagedPartitions(table), state.ExpireHistory(table, now, unit)};
-        if (const TableRow* const row = state.FindTable(table); erases && row != nullptr)
-          findings.former_locations = state.LocationsLeftBy(*row);
+        Findings findings{state.files().DamagedPartitions(table),
+                          state.history().ExpireHistory(table, now, unit)};
+        if (const TableRow* const row = state.catalog().FindTable(table); erases && row != nullptr)
+          findings.former_locations = state.history().LocationsLeftBy(*row);
         return findings;
       },
       [this, erases](absl::StatusOr<Findings> findings) {
@@ -313,10 +317,10 @@ void Sweeper::RecordUnlessInHistory(TableId table, const IdSet& expired) {
   Ask<std::string>(
       [table](state::State& state, state::Now, state::Unit&) {
         std::string encoded;
-        const TableRow* const row = state.FindTable(table);
+        const TableRow* const row = state.catalog().FindTable(table);
         if (row == nullptr) return encoded;
-        for (const std::string& partition : state.StoredPartitions(table))
-          encoded += state.FilesSince(*row, partition, {}).encoded;
+        for (const std::string& partition : state.files().StoredPartitions(table))
+          encoded += state.history().FilesSince(*row, partition, {}).encoded;
         return encoded;
       },
       [this, table, expired](const absl::StatusOr<std::string>& files) {
@@ -405,12 +409,12 @@ void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet&
       [table, suspension, part, listed = current_.target.location](
           state::State& state, state::Now, state::Unit& unit) {
         // The old directory of a table that has moved says nothing about the new one.
-        const TableRow* const row = state.FindTable(table);
+        const TableRow* const row = state.catalog().FindTable(table);
         if (row != nullptr && row->location != listed) return absl::OkStatus();
         // A failure to list it does not undo a check that has passed since.
-        if (!state::ProgressOf(suspension) || !state.CheckNotSuspended(table).ok())
-          state.SuspendTable(table, suspension);
-        state.ForgetAbortedWriteIds(table, part, unit);
+        if (!state::ProgressOf(suspension) || !state.files().CheckNotSuspended(table).ok())
+          state.files().SuspendTable(table, suspension);
+        state.files().ForgetAbortedWriteIds(table, part, unit);
         return absl::OkStatus();
       },
       [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {
@@ -428,7 +432,7 @@ void Sweeper::UnlistAbortedTxns() {
   if (!options_.clean || !std::ranges::all_of(visits_, is_clean)) return Finish(absl::OkStatus());
   AskStatus(
       [](state::State& state, state::Now, state::Unit& unit) {
-        state.UnlistAbortedTxns(unit);
+        state.files().UnlistAbortedTxns(unit);
         return absl::OkStatus();
       },
       [this](const absl::Status& status) { Finish(status); });

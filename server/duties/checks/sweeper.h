@@ -11,6 +11,7 @@
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/table_survey.h"
 #include "server/duties/duty.h"
+#include "server/state/history/history.h"
 #include "storage/compact/clean.h"
 #include "storage/table/inspect/table_links.h"
 

@@ -12,8 +12,8 @@ namespace {
 using state::CheckProgress;
 
 std::optional<CheckProgress> ProgressIn(const state::State& state, TableId table) {
-  if (state.FindTable(table) == nullptr) return std::nullopt;
-  return state::ProgressOf(state.CheckNotSuspended(table));
+  if (state.catalog().FindTable(table) == nullptr) return std::nullopt;
+  return state::ProgressOf(state.files().CheckNotSuspended(table));
 }
 
 void WakeAll(std::vector<std::weak_ptr<TableChecker::Waiter>>& waiters) {
@@ -28,11 +28,12 @@ void TableChecker::SuspendTables(state::State& state,
                                  const std::optional<std::vector<TableId>>& only) {
   std::set<TableId> chosen;
   if (only) chosen.insert(only->begin(), only->end());
-  for (const Target& table : state.SweepTargets()) {
+  for (const Target& table : state.files().SweepTargets()) {
     if (only && !chosen.contains(table.id)) continue;
-    state.SuspendTable(table.id, state::NotChecked(table.id, table.name, CheckProgress::kPending));
+    state.files().SuspendTable(table.id,
+                               state::NotChecked(table.id, table.name, CheckProgress::kPending));
   }
-  for (const Target& table : state.SweepTargets()) {
+  for (const Target& table : state.files().SweepTargets()) {
     if (table.suspended_at) tables_.emplace(table.id, Entry{*table.suspended_at});
   }
 }
@@ -40,7 +41,8 @@ void TableChecker::SuspendTables(state::State& state,
 bool TableChecker::IsFinished(const state::State& state) {
   while (!tables_.empty()) {
     auto& [table, entry] = *tables_.begin();
-    if (state.FindTable(table) != nullptr && !state.CheckNotSuspended(table).ok()) return false;
+    if (state.catalog().FindTable(table) != nullptr && !state.files().CheckNotSuspended(table).ok())
+      return false;
     WakeAll(entry.waiters);
     tables_.erase(tables_.begin());
   }
@@ -49,15 +51,16 @@ bool TableChecker::IsFinished(const state::State& state) {
 
 absl::Status TableChecker::Verdict(const state::State& state, const CheckNeed& need) const {
   const auto entry = tables_.find(need.table);
-  const TableRow* const table = state.FindTable(need.table);
+  const TableRow* const table = state.catalog().FindTable(need.table);
   if (entry == tables_.end() || table == nullptr) return absl::OkStatus();
-  absl::Status suspension = state.CheckNotSuspended(need.table);
+  absl::Status suspension = state.files().CheckNotSuspended(need.table);
   if (!need.partitions || state::ProgressOf(suspension) != CheckProgress::kPartial)
     return suspension;
   const auto has_passed = [&](const std::string& partition) {
     const auto asked = entry->second.asked.find(partition);
-    return asked != entry->second.asked.end() ? asked->second
-                                              : !state.HasPartition(table->name, partition);
+    return asked != entry->second.asked.end()
+               ? asked->second
+               : !state.catalog().HasPartition(table->name, partition);
   };
   return std::ranges::all_of(*need.partitions, has_passed) ? absl::OkStatus() : suspension;
 }
@@ -78,10 +81,11 @@ bool TableChecker::Await(const state::State& state,
   if (stopped_ || found == tables_.end() || !found->second.running || !progress) return false;
   Entry& entry = found->second;
   if (need.partitions && progress == CheckProgress::kPartial) {
-    const TableName& name = state.FindTable(need.table)->name;
+    const TableName& name = state.catalog().FindTable(need.table)->name;
     std::vector<std::string> added;
     for (const std::string& partition : *need.partitions) {
-      if (state.HasPartition(name, partition) && entry.asked.emplace(partition, false).second)
+      if (state.catalog().HasPartition(name, partition) &&
+          entry.asked.emplace(partition, false).second)
         added.push_back(partition);
     }
     if (!added.empty()) CheckAsked(state, need.table, std::move(added));
@@ -97,7 +101,7 @@ void TableChecker::Stop() {
 }
 
 TableChecker::Target TableChecker::TargetOf(const state::State& state, TableId table) const {
-  const TableRow& row = *state.FindTable(table);
+  const TableRow& row = *state.catalog().FindTable(table);
   return {.id = table,
           .name = row.name,
           .location = row.location,
@@ -136,13 +140,13 @@ void TableChecker::Descend(const Target& target,
 void TableChecker::CheckLeaves(const state::State& state,
                                const Target& target,
                                std::vector<std::string> all) {
-  const TableName& name = state.FindTable(target.id)->name;
+  const TableName& name = state.catalog().FindTable(target.id)->name;
   if (all.size() <= options_.many_partitions)
     return Check(target, std::move(all), Concluding(target.id));
   std::vector<std::string> known;
   std::vector<std::string> unknown;
   for (std::string& leaf : all)
-    (state.HasPartition(name, leaf) ? known : unknown).push_back(std::move(leaf));
+    (state.catalog().HasPartition(name, leaf) ? known : unknown).push_back(std::move(leaf));
   Check(target,
         std::move(unknown),
         [this, target, known = std::move(known)](state::State& now,
@@ -195,7 +199,7 @@ void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> surve
                            target,
                            survey = std::move(survey),
                            then = std::move(then),
-                           view = state.View(target.id).value()]() mutable {
+                           view = state.catalog().View(target.id).value()]() mutable {
              InLoop(target.id,
                     [verdict = JudgeSurvey(fs_, target, survey, view),
                      then = std::move(then)](state::State& now) mutable { then(now, verdict); });
@@ -225,7 +229,7 @@ TableChecker::Then TableChecker::Concluding(TableId table) {
 }
 
 void TableChecker::Report(state::State& state, TableId table, const absl::Status& suspension) {
-  state.SuspendTable(table, suspension);
+  state.files().SuspendTable(table, suspension);
   WakeAll(tables_.at(table).waiters);
 }
 

@@ -11,6 +11,8 @@
 #include <absl/status/statusor.h>
 
 #include "server/duties/table_facts.h"
+#include "server/state/catalog/catalog.h"
+#include "server/state/files/files.h"
 #include "storage/fs/file_system.h"
 
 namespace skep::duties {

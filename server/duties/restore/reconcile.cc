@@ -14,7 +14,7 @@
 #include "server/duties/restore/reconcile_outcomes.h"
 #include "server/duties/restore/reconcile_strays.h"
 #include "server/duties/table_move.h"
-#include "server/state/delegation_tokens.h"
+#include "server/state/hive/delegation_tokens.h"
 #include "server/state/notifications/notification_log.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"

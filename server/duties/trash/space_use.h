@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/duties/trash/trash_index.h"
-#include "server/state/history/space_commands.h"
+#include "server/state/trash/space_commands.h"
 
 namespace skep::duties {
 

@@ -7,6 +7,7 @@
 #include "server/duties/blocking_call.h"
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/table_facts.h"
+#include "server/state/trash/trash.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -28,7 +29,7 @@ std::map<std::string, size_t> PlacesOfTrash(const state::State& state,
                                             const TableName& scope,
                                             const std::vector<std::string>& roots) {
   std::map<std::string, size_t> places;
-  for (const state::StoredTable& table : state.StoredTables()) {
+  for (const state::StoredTable& table : state.trash().StoredTables()) {
     if (!IsInScope(scope, table.name)) continue;
     const std::string parent = fs::ParentPath(table.directory);
     if (table.stage == state::StoredTable::Stage::kInTrash) {
@@ -39,7 +40,7 @@ std::map<std::string, size_t> PlacesOfTrash(const state::State& state,
     if (fs::IsInsideAny(roots, parent)) places.try_emplace(parent);
   }
   if (!scope.database.empty()) return places;
-  for (const state::TrashPlace& place : state.TrashPlaces()) {
+  for (const state::TrashPlace& place : state.trash().TrashPlaces()) {
     if (!fs::IsInsideAny(roots, place.directory)) continue;
     if (place.kind == state::TrashPlace::Kind::kBeside) {
       places.try_emplace(fs::ParentPath(place.directory));
@@ -108,7 +109,9 @@ absl::Status TrashKeeper::Pass() {
     index_.Invalidate("");
   }
   if (!is_unchecked_ && !index_.IsStale()) return absl::OkStatus();
-  const auto read = [](const state::State& state, state::Now) { return state.TrashLimit(); };
+  const auto read = [](const state::State& state, state::Now) {
+    return state.trash().TrashLimit();
+  };
   SKEP_ASSIGN_OR_RETURN(const std::optional<int64_t> limit, BlockingRead(port_, read));
   if (limit || options_.is_watched) {
     SKEP_ASSIGN_OR_RETURN(Report report, ReadIndex());
@@ -169,7 +172,7 @@ absl::StatusOr<TrashKeeper::Report> TrashKeeper::ReadIndex() {
   report.problems = index_.Refresh(cancelled_);
   if (cancelled_) return KeeperIsStopping();
   const auto read = [](const state::State& state, state::Now) {
-    return std::pair(state.StoredTables(), state.TrashLimit());
+    return std::pair(state.trash().StoredTables(), state.trash().TrashLimit());
   };
   SKEP_ASSIGN_OR_RETURN(auto known, BlockingRead(port_, read));
   report.uses = AssignBatches(std::move(known.first), index_.Batches(), options_.roots);
@@ -214,7 +217,7 @@ absl::StatusOr<TrashKeeper::Report> TrashKeeper::Trim(const TrimRequest& request
   if (request.limit && !request.dry_run) {
     const auto store = [limit = ends_limit ? std::nullopt : request.limit](
                            state::State& state, state::Now, state::Unit& unit) {
-      state.SetTrashLimit(limit, unit);
+      state.trash().SetTrashLimit(limit, unit);
       return true;
     };
     SKEP_RETURN_IF_ERROR(BlockingCall<bool>(port_, store).status());
@@ -256,8 +259,8 @@ absl::Status TrashKeeper::CheckNotNeeded(const state::StoredTable& table, const 
   const auto read = [id = table.id, partition](
                         state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
     Facts facts;
-    SKEP_ASSIGN_OR_RETURN(facts.first, state.View(id));
-    SKEP_ASSIGN_OR_RETURN(facts.second, state.RecordOf(id, partition));
+    SKEP_ASSIGN_OR_RETURN(facts.first, state.catalog().View(id));
+    SKEP_ASSIGN_OR_RETURN(facts.second, state.files().RecordOf(id, partition));
     return facts;
   };
   SKEP_ASSIGN_OR_RETURN(const Facts facts, BlockingCall<Facts>(port_, read));
@@ -285,8 +288,9 @@ absl::Status TrashKeeper::Delete(SpaceUse& use, bool dry_run) {
                            state::State& state,
                            state::Now now,
                            state::Unit& unit) -> absl::StatusOr<state::VersionRange> {
-    const state::VersionRange lost = state.VersionsEndedBy(table.id, until, now);
-    if (dry_run || table.id.is_none() || state.GiveUpTrash(table, until, now, unit)) return lost;
+    const state::VersionRange lost = state.trash().VersionsEndedBy(table.id, until, now);
+    if (dry_run || table.id.is_none() || state.trash().GiveUpTrash(table, until, now, unit))
+      return lost;
     return absl::AbortedError("it has changed meanwhile; try again");
   };
   SKEP_ASSIGN_OR_RETURN(const auto lost, BlockingCall<state::VersionRange>(port_, give_up));

@@ -8,6 +8,11 @@
 #include <fmt/format.h>
 
 #include "server/monitor/pages/html.h"
+#include "server/state/catalog/catalog.h"
+#include "server/state/compaction/compactions.h"
+#include "server/state/files/files.h"
+#include "server/state/history/history.h"
+#include "server/state/trash/trash.h"
 #include "storage/acid/names.h"
 #include "storage/base/counted.h"
 #include "storage/base/quantities.h"
@@ -72,23 +77,26 @@ absl::StatusOr<TableDetails> ReadTableDetails(const state::State& state,
                                               state::Now now,
                                               const std::string& name,
                                               const std::string& after) {
-  const TableRow* const table = state.FindTable(ParseTableName(name).value_or(TableName()));
+  const TableRow* const table =
+      state.catalog().FindTable(ParseTableName(name).value_or(TableName()));
   if (table == nullptr)
     return absl::NotFoundError("there is no table '" + Printable(name) + "'; give DB.TABLE");
-  TableDetails details{*table, state.FindStoredTable(table->id)};
+  TableDetails details{*table, state.trash().FindStoredTable(table->id)};
   if (!details.stored) return details;
   std::vector<std::string> partitions(1);
   if (details.stored->partition_levels > 0) {
-    SKEP_ASSIGN_OR_RETURN(partitions, state.Partitions(table->name, after, Overview::kMaxRows + 1));
+    SKEP_ASSIGN_OR_RETURN(partitions,
+                          state.catalog().Partitions(table->name, after, Overview::kMaxRows + 1));
   }
   details.has_more = partitions.size() > Overview::kMaxRows;
   if (details.has_more) partitions.pop_back();
   for (const std::string& partition : partitions) {
-    SKEP_ASSIGN_OR_RETURN(details.partitions.emplace_back(), state.RecordOf(table->id, partition));
-    std::ranges::move(state.Compactions({.table = table->name, .partition = partition}),
+    SKEP_ASSIGN_OR_RETURN(details.partitions.emplace_back(),
+                          state.files().RecordOf(table->id, partition));
+    std::ranges::move(state.compactions().List({.table = table->name, .partition = partition}),
                       std::back_inserter(details.compactions));
   }
-  details.versions = state.NewestVersions(table->id, Overview::kMaxRows, now);
+  details.versions = state.history().NewestVersions(table->id, Overview::kMaxRows, now);
   return details;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/monitor/overview.h"
+#include "server/state/trash/space_commands.h"
 
 namespace skep::monitor {
 

@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 
 #include "server/state/commands.h"
+#include "server/state/compaction/compactions.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
 #include "proto/skep/v1/compaction_service.pb.h"

@@ -6,6 +6,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/commands.h"
 
 #include "proto/skep/v1/table_service.pb.h"

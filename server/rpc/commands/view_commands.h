@@ -5,6 +5,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/state/catalog/views.h"
 #include "server/state/commands.h"
 
 #include "proto/skep/v1/lock_service.pb.h"

@@ -76,7 +76,8 @@ class ScanPlanner {
     write_ids_ = std::move(lists.tables.at(0));
     if (!request_.has_as_of())
       SKEP_RETURN_IF_ERROR(call_.CheckNotStale(LockKind::kSharedWrite, state, now, unit));
-    SKEP_ASSIGN_OR_RETURN(const auto current, state.GetTable(call_.table, call_.txn, now, unit));
+    SKEP_ASSIGN_OR_RETURN(const auto current,
+                          state.catalog().GetTable(call_.table, call_.txn, now, unit));
     table_ = current.row;
     if (!IsTransactional(table_.kind))
       return wire::BadField("table", call_.table.ToString() + " is not transactional");
@@ -91,7 +92,7 @@ class ScanPlanner {
 
   absl::Status FindVersions(state::State& state, state::Now now, state::Unit& unit) {
     const auto find = [&](const HistoryPoint& point) {
-      return state.FindPast(call_.txn, call_.table, point, now, unit);
+      return state.history().FindPast(call_.txn, call_.table, point, now, unit);
     };
     SKEP_ASSIGN_OR_RETURN(const HistoryPoint point, wire::FromProto(request_.as_of()));
     SKEP_ASSIGN_OR_RETURN(past_, find(point));
@@ -111,7 +112,8 @@ class ScanPlanner {
         }));
     SKEP_ASSIGN_OR_RETURN(
         const VersionList list,
-        state.Versions(call_.txn, call_.table, after + 1, past_->version - after, now, unit));
+        state.history().Versions(
+            call_.txn, call_.table, after + 1, past_->version - after, now, unit));
     SKEP_ASSIGN_OR_RETURN(changes_, table::ChangePlanner::Make(list.versions, write_ids_));
     return absl::OkStatus();
   }
@@ -148,7 +150,7 @@ class ScanPlanner {
     table::ScanOptions options = options_;
     SKEP_RETURN_IF_ERROR(
         call_.InLoop([&](state::State& state, state::Now, state::Unit&) -> absl::Status {
-          SKEP_ASSIGN_OR_RETURN(options.record, state.RecordOf(table_.id, partition));
+          SKEP_ASSIGN_OR_RETURN(options.record, state.files().RecordOf(table_.id, partition));
           return absl::OkStatus();
         }));
     const auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
@@ -167,7 +169,7 @@ class ScanPlanner {
                                                          const std::string& dir) {
     state::PastFiles files;
     const auto fetch = [&](state::State& state, state::Now, state::Unit&) {
-      files = state.FilesSince(table_, partition, since_);
+      files = state.history().FilesSince(table_, partition, since_);
       return absl::OkStatus();
     };
     SKEP_RETURN_IF_ERROR(call_.InLoop(fetch));

@@ -41,15 +41,15 @@ struct StagedWrite {
 
 absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
   StagedWrite write;
-  SKEP_RETURN_IF_ERROR(
-      call.InLoop([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
-        SKEP_ASSIGN_OR_RETURN(write.table, state.GetTable(call.table, call.txn, now, unit));
-        SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(write.table.row));
-        SKEP_ASSIGN_OR_RETURN(const auto given,
-                              state.Allocate({call.table, {call.txn}}, now, unit));
-        write.write_id = given.ids.at(0).second;
-        return call.CheckNotStale(LockKind::kExclWrite, state, now, unit);
-      }));
+  SKEP_RETURN_IF_ERROR(call.InLoop([&](state::State& state,
+                                       state::Now now,
+                                       state::Unit& unit) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(write.table, state.catalog().GetTable(call.table, call.txn, now, unit));
+    SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(write.table.row));
+    SKEP_ASSIGN_OR_RETURN(const auto given, state.Allocate({call.table, {call.txn}}, now, unit));
+    write.write_id = given.ids.at(0).second;
+    return call.CheckNotStale(LockKind::kExclWrite, state, now, unit);
+  }));
   const std::string& location = write.table.row.location;
   SKEP_RETURN_IF_ERROR(
       table::MissingIfNotFound(call.dependencies.fs.Stat(location).status(), location));
@@ -120,7 +120,7 @@ class WriteFinisher {
           call_.InLoop([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
             SKEP_ASSIGN_OR_RETURN(
                 target.partitions,
-                state.Partitions(call_.table, call_.txn, "", INT32_MAX, now, unit));
+                state.catalog().Partitions(call_.table, call_.txn, "", INT32_MAX, now, unit));
             return absl::OkStatus();
           }));
     }
@@ -135,7 +135,7 @@ class WriteFinisher {
     const auto list = [&]() -> absl::StatusOr<table::TableLocations> {
       table::TableLocations locations;
       SKEP_RETURN_IF_ERROR(call_.InLoop([&](state::State& state, state::Now, state::Unit&) {
-        for (const state::TableInfo& one : state.Tables("", "", INT32_MAX)) {
+        for (const state::TableInfo& one : state.catalog().Tables("", "", INT32_MAX)) {
           if (IsTransactional(one.row.kind)) locations.emplace(one.row.name, one.row.location);
         }
         return absl::OkStatus();
@@ -150,7 +150,7 @@ class WriteFinisher {
     std::vector<std::string> existing;
     SKEP_RETURN_IF_ERROR(call_.InLoop([&](state::State& state, state::Now now, state::Unit& unit) {
       for (const std::string& partition : partitions) {
-        if (state.HasPartition(call_.table, partition))
+        if (state.catalog().HasPartition(call_.table, partition))
           existing.push_back(PartitionDirectory(table_.location, partition));
       }
       return state.AddWrites({call_.txn, call_.table, partitions, op_}, now, unit);

@@ -62,7 +62,7 @@ absl::Status CreateDatabase(const Dependencies& d,
   SKEP_RETURN_IF_ERROR(CheckLocation(d, context, row.location));
   SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
                         wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
-  response->set_created(context.state.CreateDatabase(row, context.unit, attachments));
+  response->set_created(context.state.catalog().CreateDatabase(row, context.unit, attachments));
   return absl::OkStatus();
 }
 
@@ -71,7 +71,7 @@ absl::Status UpdateDatabase(const Dependencies& d,
                             Context& context,
                             v1::UpdateDatabaseResponse* /*response*/) {
   SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
-  std::optional<DatabaseRow> row = context.state.FindDatabase(name);
+  std::optional<DatabaseRow> row = context.state.catalog().FindDatabase(name);
   if (!row)
     return MakeError(
         ErrorReason::kNoSuchDatabase, "there is no database " + name, {{"database", name}});
@@ -82,7 +82,7 @@ absl::Status UpdateDatabase(const Dependencies& d,
   }
   SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
                         wire::FromProto(request.attachments(), wire::AttachedTo::kOwner));
-  context.state.UpdateDatabase(*row, attachments, context.unit);
+  context.state.catalog().UpdateDatabase(*row, attachments, context.unit);
   return absl::OkStatus();
 }
 
@@ -90,7 +90,8 @@ absl::Status DropDatabase(const v1::DropDatabaseRequest& request,
                           Context& context,
                           v1::DropDatabaseResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
-  SKEP_ASSIGN_OR_RETURN(const bool dropped, context.state.DropDatabase(name, context.unit));
+  SKEP_ASSIGN_OR_RETURN(const bool dropped,
+                        context.state.catalog().DropDatabase(name, context.unit));
   response->set_dropped(dropped);
   return absl::OkStatus();
 }
@@ -103,8 +104,8 @@ absl::Status ListDatabases(const v1::ListDatabasesRequest& request,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
   std::vector<state::DatabaseInfo> found;
   if (request.name().empty()) {
-    found = context.state.Databases(after, page + 1);
-  } else if (auto row = context.state.FindDatabase(AsciiLower(request.name()))) {
+    found = context.state.catalog().Databases(after, page + 1);
+  } else if (auto row = context.state.catalog().FindDatabase(AsciiLower(request.name()))) {
     found.push_back({*std::move(row)});
   }
   wire::PageBytes bytes;

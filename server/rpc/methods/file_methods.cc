@@ -31,7 +31,7 @@ absl::Status GetFiles(const v1::GetFilesRequest& request,
   for (const std::string& partition : request.partitions()) {
     if (files >= kEnoughFiles) break;
     SKEP_ASSIGN_OR_RETURN(const FileRecord record,
-                          context.state.RecordOf(TableId(request.table_id()), partition));
+                          context.state.files().RecordOf(TableId(request.table_id()), partition));
     wire::ToProto(record, response->add_records());
     files += record.files.size();
   }
@@ -59,7 +59,7 @@ loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::Au
     SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
     SKEP_ASSIGN_OR_RETURN(std::string partition,
                           wire::PartitionFromProto(request.partition(), "partition"));
-    const TableRow* const row = context.state.FindTable(table);
+    const TableRow* const row = context.state.catalog().FindTable(table);
     if (row != nullptr && mode == duties::AuditMode::kAccept && IsReplica(*row)) {
       return state::TableMayNot(table,
                                 "accept other files for",

@@ -15,6 +15,7 @@
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/methods/root_methods.h"
+#include "server/state/trash/trash.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/cast.h"
@@ -33,7 +34,8 @@ absl::StatusOr<PastState> FindPastOf(const Request& request,
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
   SKEP_RETURN_IF_ERROR(point.status());
-  return context.state.FindPast(TxnId(request.txn_id()), name, *point, context.now, context.unit);
+  return context.state.history().FindPast(
+      TxnId(request.txn_id()), name, *point, context.now, context.unit);
 }
 
 absl::Status ListVersions(const v1::ListVersionsRequest& request,
@@ -42,12 +44,12 @@ absl::Status ListVersions(const v1::ListVersionsRequest& request,
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
   SKEP_ASSIGN_OR_RETURN(const VersionList list,
-                        context.state.Versions(TxnId(request.txn_id()),
-                                               name,
-                                               request.first_version(),
-                                               kHistoryPage,
-                                               context.now,
-                                               context.unit));
+                        context.state.history().Versions(TxnId(request.txn_id()),
+                                                         name,
+                                                         request.first_version(),
+                                                         kHistoryPage,
+                                                         context.now,
+                                                         context.unit));
   for (const CommittedVersion& version : list.versions)
     wire::ToProto(version, response->add_versions());
   response->set_more(list.versions.size() == kHistoryPage);
@@ -97,7 +99,8 @@ absl::Status GetVersion(const Dependencies& d,
     response->add_breaking_changes(wire::WireText(change));
   wire::ToProto(WriteIdSnapshot{past.table.name, past.table.id, past.seq, past.write_ids},
                 response->mutable_write_ids());
-  const auto names = context.state.PastPartitions(past, request.after_partition(), kHistoryPage);
+  const auto names =
+      context.state.history().PastPartitions(past, request.after_partition(), kHistoryPage);
   response->mutable_partitions()->Add(names.begin(), names.end());
   response->set_more(names.size() == kHistoryPage);
   return absl::OkStatus();
@@ -125,7 +128,7 @@ absl::Status GetVersionFiles(const Dependencies& d,
   size_t bytes = 0;
   for (const std::string& partition : request.partitions()) {
     if (bytes >= kEnoughBytes) break;
-    bytes += all.emplace_back(context.state.FilesSince(past.table, partition, since.time))
+    bytes += all.emplace_back(context.state.history().FilesSince(past.table, partition, since.time))
                  .encoded.size();
   }
   // A stream's history may have a million files, which must not hold up the loop.
@@ -150,7 +153,7 @@ absl::Status UndropTable(const v1::UndropTableRequest& request,
   SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("begun", request.begun()));
   SKEP_ASSIGN_OR_RETURN(
       const state::UndropProgress progress,
-      context.state.Undrop(name, TableId(request.begun()), context.now, context.unit));
+      context.state.trash().Undrop(name, TableId(request.begun()), context.now, context.unit));
   response->set_begun(progress.table.value());
   response->set_done(progress.done);
   return absl::OkStatus();
@@ -160,17 +163,18 @@ absl::Status EraseTableHistory(const v1::EraseHistoryRequest& request,
                                Context& context,
                                v1::EraseHistoryResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
-  const TableRow* const table = context.state.FindTable(name);
+  const TableRow* const table = context.state.catalog().FindTable(name);
   if (!request.validate_only()) {
     std::set<Timestamp> batches;
     for (const auto& time : request.batch_times()) batches.insert(wire::FromProto(time));
-    SKEP_RETURN_IF_ERROR(context.state.EraseHistoryOf(name, batches, context.now, context.unit));
+    SKEP_RETURN_IF_ERROR(
+        context.state.history().EraseHistoryOf(name, batches, context.now, context.unit));
     wire::ToProto(context.now.wall, response->mutable_erase_time());
-    for (const state::Pin& pin : context.state.PinsOf(table->id, context.now))
+    for (const state::Pin& pin : context.state.compactions().PinsOf(table->id, context.now))
       response->add_reader_txn_ids(pin.txn.value());
   }
   if (table == nullptr) return absl::OkStatus();
-  const state::LeftCopies copies = context.state.CopiesOf(*table);
+  const state::LeftCopies copies = context.state.history().CopiesOf(*table);
   for (const std::string& directory : copies.dropped)
     response->add_dropped_directories(wire::WireText(directory));
   for (const std::string& directory : copies.moved)

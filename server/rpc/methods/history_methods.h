@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/rpc/services.h"
+#include "server/state/history/history.h"
 
 namespace skep::rpc {
 

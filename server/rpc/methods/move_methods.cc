@@ -11,6 +11,7 @@
 #include "server/duties/restore/move_notes.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/table_location.h"
+#include "server/state/locations/locations.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
@@ -88,7 +89,8 @@ absl::Status PrepareSwitch(const Dependencies& d, const state::RelocationPlan& p
 
 absl::Status PlanMove(const Dependencies& d, const v1::PlanMoveRequest& request, Context& context) {
   SKEP_ASSIGN_OR_RETURN(const state::RelocateTable command, ReadMove(request));
-  SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan, context.state.PlanRelocation(command));
+  SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
+                        context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
   v1::PlanMoveResponse response;
   wire::ToProto(plan.table, response.mutable_table());
@@ -115,7 +117,8 @@ absl::Status MoveTable(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(state::RelocateTable command, ReadMove(request.move()));
   command.txn = TxnId(request.txn_id());
   command.version = request.version();
-  SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan, context.state.PlanRelocation(command));
+  SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
+                        context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
   const auto response = std::make_shared<v1::MoveTableResponse>();
   LookThenRun(
@@ -123,7 +126,7 @@ absl::Status MoveTable(const Dependencies& d,
       context,
       [&d, plan] { return PrepareSwitch(d, plan); },
       [command, response](state::State& state, state::Now now, state::Unit& unit) {
-        const absl::StatusOr<bool> moved = state.Relocate(command, now, unit);
+        const absl::StatusOr<bool> moved = state.locations().Relocate(command, now, unit);
         response->set_moved(moved.value_or(false));
         return moved.status();
       },

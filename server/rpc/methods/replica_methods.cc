@@ -87,7 +87,8 @@ absl::Status CommitReplicas(const Dependencies& d,
   const TxnId txn(request.txn_id());
   state::State& state = context.state;
   std::erase_if(pending, [&](const auto& entry) { return !state.OwnerOf(entry.first); });
-  if (!state.OwnerOf(txn)) return state.CommitReplicas(txn, {}, context.now, context.unit);
+  if (!state.OwnerOf(txn))
+    return state.replicas().CommitReplicas(txn, {}, context.now, context.unit);
   PendingReplicas known = std::exchange(pending[txn], {});
   const bool is_repeated = request.more() && request.part() + int64_t{1} == known.parts;
   if (!is_repeated && request.part() != known.parts) {
@@ -109,7 +110,7 @@ absl::Status CommitReplicas(const Dependencies& d,
     if (change.table.is_none() && change.definition.kind != TableKind::kView)
       SKEP_RETURN_IF_ERROR(reach.CheckFiles(change.definition.location, "create a replica at"));
   }
-  return state.CommitReplicas(txn, known.changes, context.now, context.unit);
+  return state.replicas().CommitReplicas(txn, known.changes, context.now, context.unit);
 }
 
 absl::Status NoteReplicaRound(const v1::NoteReplicaRoundRequest& request,
@@ -119,9 +120,9 @@ absl::Status NoteReplicaRound(const v1::NoteReplicaRoundRequest& request,
   const Timestamp time = context.now.wall - std::chrono::milliseconds(request.age_ms());
   for (const v1::TableName& given : request.tables()) {
     const TableName name{given.database(), given.table()};
-    if (name.table.empty() ? context.state.FindDatabase(name.database).has_value()
-                           : context.state.FindTable(name) != nullptr)
-      context.state.NoteReplicaRound(request.source_store(), name, time, context.unit);
+    if (name.table.empty() ? context.state.catalog().FindDatabase(name.database).has_value()
+                           : context.state.catalog().FindTable(name) != nullptr)
+      context.state.replicas().NoteReplicaRound(request.source_store(), name, time, context.unit);
   }
   return absl::OkStatus();
 }
@@ -141,7 +142,8 @@ void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service)
       {},
       [&dependencies](const auto&, Context& context, v1::NoteReplicationResponse* response) {
         response->set_run(dependencies.facts.start_time.time_since_epoch().count());
-        for (const auto& [run, txn] : context.state.NoteReplication(response->run(), context.unit))
+        for (const auto& [run, txn] :
+             context.state.replicas().NoteReplication(response->run(), context.unit))
           (*response->mutable_last_txn_ids())[run] = txn.value();
         return absl::OkStatus();
       }));

@@ -33,7 +33,7 @@ absl::Status AcceptWarehouse(const Dependencies& d,
       context,
       [identity] { return identity->Accept(); },
       [identity](state::State& state, state::Now, state::Unit& unit) {
-        state.SetRoot(identity->marker(), identity->problem(), unit);
+        state.locations().SetRoot(identity->marker(), identity->problem(), unit);
         return absl::OkStatus();
       },
       [](Ticket& ticket) { ticket.Reply(v1::AcceptWarehouseResponse()); });
@@ -88,7 +88,7 @@ void AddRootStatus(const Dependencies& d,
     wire::ToProto(identity->marker(), root.mutable_marker());
     root.set_problem(wire::WireText(MessageOf(identity->problem())));
   }
-  const std::vector<TableName> outside = state.TablesOutside(d.facts.warehouse_roots);
+  const std::vector<TableName> outside = state.locations().TablesOutside(d.facts.warehouse_roots);
   response->set_outside_table_count(std::ssize(outside));
   for (const TableName& name : outside) {
     if (response->outside_tables_size() == kMaxListedTables) break;
@@ -109,7 +109,7 @@ absl::Status RunInKnownRoot(const Dependencies& d,
                             Context& context,
                             StateCommand command,
                             std::function<void(Ticket&)> reply) {
-  const TableRow* const row = context.state.FindTable(table);
+  const TableRow* const row = context.state.catalog().FindTable(table);
   if (d.roots == nullptr || row == nullptr || row->kind != TableKind::kExternal)
     return command(context.state, context.now, context.unit);
   const auto look = [&d, location = row->location] {

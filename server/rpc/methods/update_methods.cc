@@ -99,15 +99,16 @@ absl::Status UpdateTable(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(state::ChangeTable command, ReadUpdate(request));
   SKEP_RETURN_IF_ERROR(ReadFileChanges(request, command.file_changes));
   if (command.definition) {
-    SKEP_ASSIGN_OR_RETURN(const state::TableInfo before, context.state.GetTable(name));
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo before, context.state.catalog().GetTable(name));
     std::string& location = command.definition->location;
     if (location != before.row.location)
       location = fs::WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
-  SKEP_RETURN_IF_ERROR(context.state.UpdateTable(name, command, context.now, context.unit));
+  SKEP_RETURN_IF_ERROR(
+      context.state.catalog().UpdateTable(name, command, context.now, context.unit));
   SKEP_ASSIGN_OR_RETURN(
       const state::TableInfo info,
-      context.state.GetTable(command.definition ? command.definition->name : name));
+      context.state.catalog().GetTable(command.definition ? command.definition->name : name));
   wire::ToProto(info, response->mutable_table());
   return absl::OkStatus();
 }
@@ -138,7 +139,7 @@ absl::Status SetPartitions(const Dependencies& d,
       command.attachments,
       wire::FromProto(request.attachments(), wire::AttachedTo::kOwnerOrPartitions));
   const auto set = [command](state::State& state, state::Now, state::Unit& unit) {
-    return state.SetPartitions(command, unit);
+    return state.catalog().SetPartitions(command, unit);
   };
   return RunInKnownRoot(d, command.table, context, set, [](Ticket& ticket) {
     ticket.Reply(v1::SetPartitionsResponse());
@@ -152,11 +153,11 @@ absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
   std::string scope = AsciiLower(request.owner().database());
   if (!request.owner().table().empty()) {
     SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.owner(), "owner"));
-    SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, context.state.GetTable(name));
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, context.state.catalog().GetTable(name));
     table = info.row.id;
     SKEP_ASSIGN_OR_RETURN(scope, wire::PartitionFromProto(request.partition(), "partition"));
   }
-  wire::ToProto(context.state.AttachmentsOf(table, scope, request.prefix()),
+  wire::ToProto(context.state.catalog().AttachmentsOf(table, scope, request.prefix()),
                 response->mutable_attachments());
   return absl::OkStatus();
 }

@@ -30,23 +30,23 @@ std::optional<DatabaseRow> State::Impl::FindDatabase(const std::string& name) co
   return DatabaseRow{.name = name};
 }
 
-std::optional<DatabaseRow> State::FindDatabase(const std::string& name) const {
+std::optional<DatabaseRow> Catalog::FindDatabase(const std::string& name) const {
   return impl_->FindDatabase(name);
 }
 
-bool State::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments& attachments) {
+bool Catalog::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachments& attachments) {
   if (FindDatabase(row.name)) return false;
   UpdateDatabase(row, attachments, unit);
   return true;
 }
 
-void State::UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit) {
+void Catalog::UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit) {
   impl_->recorder.Watch(TableId(), row.name);
   if (std::exchange(impl_->databases[row.name], row) != row) unit.Add(Put<DatabaseRow>{row});
   impl_->attachments.Apply(row.name, attachments, unit);
 }
 
-absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
+absl::StatusOr<bool> Catalog::DropDatabase(const std::string& name, Unit& unit) {
   Impl& s = *impl_;
   if (const TableName* table = FirstTableOf(s.registry, name)) {
     return MakeError(ErrorReason::kOperationNotAllowed,
@@ -61,7 +61,7 @@ absl::StatusOr<bool> State::DropDatabase(const std::string& name, Unit& unit) {
   return true;
 }
 
-std::vector<DatabaseInfo> State::Databases(const std::string& after, int64_t limit) const {
+std::vector<DatabaseInfo> Catalog::Databases(const std::string& after, int64_t limit) const {
   std::map<std::string, DatabaseInfo> all;
   for (const auto& [name, row] : impl_->databases) all[name].row = row;
   for (const auto& [name, id] : impl_->registry.names()) {

@@ -146,7 +146,7 @@ absl::Status CheckAttachable(const Registry& registry,
                                       : NoSuchPartition(table.name, partition);
 }
 
-absl::Status State::SetPartitions(SetPartitionStorage command, Unit& unit) {
+absl::Status Catalog::SetPartitions(SetPartitionStorage command, Unit& unit) {
   Registry& registry = impl_->registry;
   const TableRow* table = registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
@@ -169,7 +169,7 @@ absl::Status State::SetPartitions(SetPartitionStorage command, Unit& unit) {
   return absl::OkStatus();
 }
 
-PartitionStorage State::StorageOf(TableId table, const std::string& partition) const {
+PartitionStorage Catalog::StorageOf(TableId table, const std::string& partition) const {
   return impl_->registry.StorageOf(table, partition);
 }
 

@@ -71,7 +71,7 @@ class Registry {
   absl::Status CheckLocation(const TableName& name,
                              const std::string& location,
                              bool external) const;
-  // As State::UsersOf, without the table `except` and its partitions.
+  // As Locations::UsersOf, without the table `except` and its partitions.
   int UsersOf(const std::string& directory, TableId except = {}) const;
   // Whether an external table or a partition has its location below `directory`.
   bool HasExternalIn(const std::string& directory) const;

@@ -180,7 +180,7 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveAsOf(const TxnFacts& txn,
                   txn.snapshot_seq.value()));
 }
 
-absl::StatusOr<TableInfo> State::Create(const CreateTable& command, Now now, Unit& unit) {
+absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   const int64_t fingerprint = FingerprintOf(command);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
@@ -266,7 +266,7 @@ std::vector<TableId> State::Impl::EndCreations(const OpenTxn& txn, Unit& unit) {
   return created;
 }
 
-absl::Status State::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*unit*/) {
+absl::Status Catalog::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*unit*/) {
   Impl& s = *impl_;
   SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
   // An attempt whose answer was lost may still be looking at the directory: neither unknown nor
@@ -287,11 +287,11 @@ absl::Status State::Reserve(const ReserveTable& command, Now /*now*/, Unit& /*un
   return absl::OkStatus();
 }
 
-void State::DropReservation(const TableName& name) { impl_->registry.DropReservation(name); }
+void Catalog::DropReservation(const TableName& name) { impl_->registry.DropReservation(name); }
 
-std::string State::FreeDefaultLocation(const TableName& name,
-                                       const std::string& location,
-                                       const std::set<std::string>& occupied) const {
+std::string Catalog::FreeDefaultLocation(const TableName& name,
+                                         const std::string& location,
+                                         const std::set<std::string>& occupied) const {
   const Registry& registry = impl_->registry;
   // A repeated request must arrive at the location that its first attempt was given.
   const TableRow* table = registry.Find(name);
@@ -305,13 +305,13 @@ std::string State::FreeDefaultLocation(const TableName& name,
   return free;
 }
 
-absl::Status State::CheckFree(const TableName& name, const std::string& location) const {
+absl::Status Catalog::CheckFree(const TableName& name, const std::string& location) const {
   if (const TableRow* former = FindConvertible(*impl_, name, location))
     return CheckConvertible(*impl_, *former);
   return impl_->registry.CheckFree(name, location, {});
 }
 
-absl::StatusOr<TableInfo> State::Register(const RegisterTable& command, Now now, Unit& unit) {
+absl::StatusOr<TableInfo> Catalog::Register(const RegisterTable& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   const int64_t fingerprint = RegistrationFingerprint(command);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
@@ -379,7 +379,7 @@ bool State::Impl::HoldsTable(TxnId txn, LockId lock, const TableName& table, Loc
   return lock_table.Holds(holder, {{table.database, table.table, ""}, kind});
 }
 
-absl::Status State::Drop(TxnId txn, const TableName& name, Now now, Unit& unit, LockId lock) {
+absl::Status Catalog::Drop(TxnId txn, const TableName& name, Now now, Unit& unit, LockId lock) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(OpenTxn * open, s.Use(txn, now, unit));
   SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveFor(open->row, name));

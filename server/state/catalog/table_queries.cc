@@ -89,35 +89,37 @@ TableInfo State::Impl::InfoOf(const TableRow& row) const {
   return info;
 }
 
-const TableRow* State::FindTable(const TableName& name) const { return impl_->registry.Find(name); }
+const TableRow* Catalog::FindTable(const TableName& name) const {
+  return impl_->registry.Find(name);
+}
 
-const TableRow* State::FindTable(TableId id) const { return impl_->registry.Find(id); }
+const TableRow* Catalog::FindTable(TableId id) const { return impl_->registry.Find(id); }
 
-std::string_view State::AttachmentOf(TableId table,
-                                     const std::string& scope,
-                                     const std::string& key) const {
+std::string_view Catalog::AttachmentOf(TableId table,
+                                       const std::string& scope,
+                                       const std::string& key) const {
   return impl_->attachments.Find(table, scope, key);
 }
 
-Attachments State::AttachmentsOf(TableId table,
-                                 const std::string& scope,
-                                 const std::string& prefix) const {
+Attachments Catalog::AttachmentsOf(TableId table,
+                                   const std::string& scope,
+                                   const std::string& prefix) const {
   if (scope == kTokenScope) return {};
   return impl_->attachments.WithPrefix(table, scope, prefix);
 }
 
-absl::StatusOr<TableInfo> State::GetTable(const TableName& name) const {
+absl::StatusOr<TableInfo> Catalog::GetTable(const TableName& name) const {
   const TableRow* table = impl_->registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);
   return impl_->InfoOf(*table);
 }
 
-absl::StatusOr<TableInfo> State::GetTable(const TableName& name, TxnId txn, Now now, Unit& unit) {
+absl::StatusOr<TableInfo> Catalog::GetTable(const TableName& name, TxnId txn, Now now, Unit& unit) {
   SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
   return impl_->InfoOf(*as_of.table);
 }
 
-absl::StatusOr<TableView> State::View(TableId table) const {
+absl::StatusOr<TableView> Catalog::View(TableId table) const {
   const Impl& s = *impl_;
   const TableRow* row = s.registry.Find(table);
   if (row == nullptr || row->created_seq > s.published) {
@@ -135,9 +137,9 @@ absl::StatusOr<TableView> State::View(TableId table) const {
   return view;
 }
 
-std::vector<TableInfo> State::Tables(const std::string& database,
-                                     const std::string& after,
-                                     int64_t limit) const {
+std::vector<TableInfo> Catalog::Tables(const std::string& database,
+                                       const std::string& after,
+                                       int64_t limit) const {
   const Impl& s = *impl_;
   const auto& names = s.registry.names();
   auto it = database.empty() ? names.begin() : names.lower_bound(TableName{database, ""});
@@ -153,32 +155,32 @@ std::vector<TableInfo> State::Tables(const std::string& database,
   return found;
 }
 
-absl::StatusOr<std::vector<std::string>> State::Partitions(const TableName& name,
-                                                           const std::string& after,
-                                                           int64_t limit) const {
+absl::StatusOr<std::vector<std::string>> Catalog::Partitions(const TableName& name,
+                                                             const std::string& after,
+                                                             int64_t limit) const {
   const TableRow* table = impl_->registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);
   return PartitionsAsOf(*impl_, {table, nullptr}, after, limit);
 }
 
-absl::StatusOr<std::vector<std::string>> State::Partitions(const TableName& name,
-                                                           TxnId txn,
-                                                           const std::string& after,
-                                                           int64_t limit,
-                                                           Now now,
-                                                           Unit& unit) {
+absl::StatusOr<std::vector<std::string>> Catalog::Partitions(const TableName& name,
+                                                             TxnId txn,
+                                                             const std::string& after,
+                                                             int64_t limit,
+                                                             Now now,
+                                                             Unit& unit) {
   SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
   return PartitionsAsOf(*impl_, as_of, after, limit);
 }
 
-bool State::HasPartition(const TableName& name, const std::string& partition) const {
+bool Catalog::HasPartition(const TableName& name, const std::string& partition) const {
   const auto& registry = impl_->registry;
   const TableRow* table = registry.Find(name);
   return table != nullptr && registry.HasPartition(table->id, partition) &&
          !registry.DroppedPartitions(table->id).contains(partition);
 }
 
-std::vector<State::Changed> State::ChangedSince(CommitSeq since) const {
+std::vector<Catalog::Changed> Catalog::ChangedSince(CommitSeq since) const {
   const Impl& s = *impl_;
   std::set<ChangeLog::Resource> changed;
   if (since < s.loaded) {  // what was written before the load is not on record: everything may be

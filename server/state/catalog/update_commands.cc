@@ -161,11 +161,11 @@ void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
   registry.Replace(std::move(row), unit);
 }
 
-absl::Status State::SetProperties(const TableName& name,
-                                  const Properties& set,
-                                  const std::vector<std::string>& unset,
-                                  Now now,
-                                  Unit& unit) {
+absl::Status Catalog::SetProperties(const TableName& name,
+                                    const Properties& set,
+                                    const std::vector<std::string>& unset,
+                                    Now now,
+                                    Unit& unit) {
   const TableRow* found = impl_->registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow changed, WithProperties(*found, set, unset));
@@ -173,10 +173,10 @@ absl::Status State::SetProperties(const TableName& name,
   return absl::OkStatus();
 }
 
-absl::Status State::UpdateTable(const TableName& name,
-                                const ChangeTable& command,
-                                Now now,
-                                Unit& unit) {
+absl::Status Catalog::UpdateTable(const TableName& name,
+                                  const ChangeTable& command,
+                                  Now now,
+                                  Unit& unit) {
   const Registry& registry = impl_->registry;
   const TableRow* found = registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);

@@ -18,7 +18,7 @@ ViewLock State::Impl::ViewLockOf(const ViewLockRow& row) const {
   return {row.view, row.txn, holder.user, holder.host, holder.agent, row.acquire_time};
 }
 
-absl::StatusOr<ViewLockAnswer> State::LockView(const LockViewRebuild& command,
+absl::StatusOr<ViewLockAnswer> Views::LockView(const LockViewRebuild& command,
                                                Now now,
                                                Unit& unit) {
   Impl& s = *impl_;
@@ -46,7 +46,7 @@ absl::StatusOr<ViewLockAnswer> State::LockView(const LockViewRebuild& command,
   return ViewLockAnswer{state, s.ViewLockOf(*held)};
 }
 
-std::vector<ViewLock> State::ViewLocks(const ListLocks& command) const {
+std::vector<ViewLock> Views::ViewLocks(const ListLocks& command) const {
   std::vector<ViewLock> found;
   if (command.waiting_only) return found;
   const auto& rows = impl_->view_locks.rows();
@@ -141,7 +141,7 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
   return change;
 }
 
-absl::StatusOr<TableChanges> State::TableChangesSince(const GetTableChanges& command,
+absl::StatusOr<TableChanges> Views::TableChangesSince(const GetTableChanges& command,
                                                       Now now,
                                                       Unit& unit) {
   Impl& s = *impl_;

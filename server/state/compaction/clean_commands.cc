@@ -83,7 +83,7 @@ std::vector<Pin> State::Impl::PinsBelow(const TableRow& table, CommitSeq below, 
   return found;
 }
 
-std::vector<CompactionId> State::ReadyToClean(Now now) const {
+std::vector<CompactionId> Compactions::ReadyToClean(Now now) const {
   const Impl& s = *impl_;
   std::vector<CompactionRow> ready;
   for (CompactionId id : s.queue.InState(CompactionState::kReadyForCleaning)) {
@@ -93,7 +93,7 @@ std::vector<CompactionId> State::ReadyToClean(Now now) const {
   return SelectReady(ready, now.wall);
 }
 
-absl::StatusOr<CleanTask> State::ExplainClean(CompactionId id, Now now) const {
+absl::StatusOr<CleanTask> Compactions::ExplainClean(CompactionId id, Now now) const {
   const Impl& s = *impl_;
   const CompactionRow* row = s.queue.Find(id);
   if (row == nullptr) return NoSuchCompaction(id);
@@ -103,7 +103,7 @@ absl::StatusOr<CleanTask> State::ExplainClean(CompactionId id, Now now) const {
   return MakeTask(s, *row, now);
 }
 
-absl::StatusOr<CleanTask> State::BeginClean(CompactionId id, Now now, Unit& unit) {
+absl::StatusOr<CleanTask> Compactions::BeginClean(CompactionId id, Now now, Unit& unit) {
   Impl& s = *impl_;
   const CompactionRow* row = s.queue.Find(id);
   if (row == nullptr) return NoSuchCompaction(id);
@@ -130,7 +130,7 @@ absl::StatusOr<CleanTask> State::BeginClean(CompactionId id, Now now, Unit& unit
   return task;
 }
 
-absl::Status State::FinishCleaning(const FinishClean& command, Now now, Unit& unit) {
+absl::Status Compactions::FinishCleaning(const FinishClean& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   const CompactionRow* found = s.queue.Find(command.id);
   if (found == nullptr) return NoSuchCompaction(command.id);
@@ -164,7 +164,7 @@ absl::Status State::FinishCleaning(const FinishClean& command, Now now, Unit& un
   return absl::OkStatus();
 }
 
-std::vector<Pin> State::PinsOf(TableId table, Now now) const {
+std::vector<Pin> Compactions::PinsOf(TableId table, Now now) const {
   const TableRow* row = impl_->registry.Find(table);
   if (row == nullptr) return {};
   constexpr CommitSeq kAny(INT64_MAX);

@@ -206,9 +206,9 @@ CompactionRow State::Impl::NewRow(const TableRow& table,
   return row;
 }
 
-absl::StatusOr<EnqueuedCompaction> State::Enqueue(const EnqueueCompaction& command,
-                                                  Now now,
-                                                  Unit& unit) {
+absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction& command,
+                                                        Now now,
+                                                        Unit& unit) {
   Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
@@ -245,9 +245,9 @@ absl::StatusOr<EnqueuedCompaction> State::Enqueue(const EnqueueCompaction& comma
   return EnqueuedCompaction{id, true, CompactionState::kInitiated, ""};
 }
 
-absl::StatusOr<CompactionId> State::NoteNotInitiated(const EnqueueCompaction& command,
-                                                     Now now,
-                                                     Unit& unit) {
+absl::StatusOr<CompactionId> Compactions::NoteNotInitiated(const EnqueueCompaction& command,
+                                                           Now now,
+                                                           Unit& unit) {
   Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
@@ -268,7 +268,7 @@ absl::StatusOr<CompactionId> State::NoteNotInitiated(const EnqueueCompaction& co
   return id;
 }
 
-std::vector<CompactionRow> State::Compactions(const ListCompactions& command) const {
+std::vector<CompactionRow> Compactions::List(const ListCompactions& command) const {
   TableId table;
   if (command.table) {
     // Entries of a table go with it.
@@ -281,9 +281,9 @@ std::vector<CompactionRow> State::Compactions(const ListCompactions& command) co
   return impl_->queue.List(filter, table);
 }
 
-int64_t State::compactions_read() const { return impl_->queue.looks(); }
+int64_t Compactions::compactions_read() const { return impl_->queue.looks(); }
 
-absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit) {
+absl::StatusOr<CompactionRow> Compactions::Cancel(CompactionId id, Now now, Unit& unit) {
   Impl& s = *impl_;
   const CompactionRow* row = s.queue.Find(id);
   if (row == nullptr) return NoSuchCompaction(id);
@@ -310,9 +310,9 @@ absl::StatusOr<CompactionRow> State::Cancel(CompactionId id, Now now, Unit& unit
   return cancelled;
 }
 
-absl::StatusOr<std::optional<ClaimedCompaction>> State::Claim(const ClaimCompaction& command,
-                                                              Now now,
-                                                              Unit& unit) {
+absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimCompaction& command,
+                                                                    Now now,
+                                                                    Unit& unit) {
   Impl& s = *impl_;
   // Bounds the cost of WakesCompactors. Workers find the others when they next poll.
   constexpr size_t kMaxBlockedClaims = 16;
@@ -381,10 +381,10 @@ absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
   return *queue.Find(id);
 }
 
-absl::StatusOr<ClaimedCompaction> State::ClaimView(CompactionId id,
-                                                   int64_t claim,
-                                                   Now now,
-                                                   Unit& unit) {
+absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
+                                                         int64_t claim,
+                                                         Now now,
+                                                         Unit& unit) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(id, claim, now, unit));
   const OpenTxn& txn = *s.txns.Find(row.txn);
@@ -411,14 +411,15 @@ absl::StatusOr<ClaimedCompaction> State::ClaimView(CompactionId id,
   return view;
 }
 
-absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& command) const {
+absl::StatusOr<ClaimedCompaction> Compactions::PreviewClaim(
+    const EnqueueCompaction& command) const {
   const Impl& s = *impl_;
   const TableRow* table = s.registry.Find(command.table);
   if (table == nullptr) return NoSuchTable(command.table);
   SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
   const std::string partition = s.registry.DirectoryOf(table->id, spelled);
   SKEP_RETURN_IF_ERROR(CheckTarget(s, *table, partition, command));
-  SKEP_ASSIGN_OR_RETURN(TableView view, View(table->id));
+  SKEP_ASSIGN_OR_RETURN(TableView view, impl_->parts.catalog.View(table->id));
   return ClaimedCompaction{{.partition = partition,
                             .type = command.type,
                             .txn = s.txns.next(),
@@ -430,7 +431,7 @@ absl::StatusOr<ClaimedCompaction> State::PreviewClaim(const EnqueueCompaction& c
                            s.files.Of(*table, partition)};
 }
 
-bool State::WakesCompactors(const Unit& unit) const {
+bool Compactions::WakesCompactors(const Unit& unit) const {
   const Impl& s = *impl_;
   const auto puts_compaction = [](const Effect& effect) {
     return std::holds_alternative<Put<CompactionRow>>(effect);
@@ -443,7 +444,7 @@ bool State::WakesCompactors(const Unit& unit) const {
          std::ranges::any_of(s.blocked_claims, is_unblocked);
 }
 
-absl::Status State::BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit) {
+absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
   NoteActiveWorker(s, row.worker, now);
@@ -453,7 +454,7 @@ absl::Status State::BeatClaim(const HeartbeatCompaction& command, Now now, Unit&
   return absl::OkStatus();
 }
 
-absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& unit) {
+absl::Status Compactions::Publish(const PublishCompaction& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   const CompactionRow* before = s.queue.Find(command.id);
   // Whatever became of the cleaning since: the output is visible, and must not be thrown away.
@@ -515,7 +516,7 @@ absl::Status State::Publish(const PublishCompaction& command, Now now, Unit& uni
   return absl::OkStatus();
 }
 
-absl::Status State::Finish(const FinishCompaction& command, Now now, Unit& unit) {
+absl::Status Compactions::Finish(const FinishCompaction& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   const bool possible = command.state == CompactionState::kFailed ||
                         command.state == CompactionState::kRefused ||

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/state/compaction/compactions.h"
 #include "server/state/state.h"
 #include "storage/model/rows.h"
 

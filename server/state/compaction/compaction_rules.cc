@@ -11,34 +11,34 @@ namespace skep::state {
 
 namespace {
 
-enum class History { kNone, kSucceeded, kFailed, kRefused, kNotInitiated };
+enum class HistoryGroup { kNone, kSucceeded, kFailed, kRefused, kNotInitiated };
 
-History GroupOf(CompactionState state) {
+HistoryGroup GroupOf(CompactionState state) {
   switch (state) {
     case CompactionState::kSucceeded:
-      return History::kSucceeded;
+      return HistoryGroup::kSucceeded;
     case CompactionState::kFailed:
-      return History::kFailed;
+      return HistoryGroup::kFailed;
     case CompactionState::kNotInitiated:
-      return History::kNotInitiated;
+      return HistoryGroup::kNotInitiated;
     case CompactionState::kRefused:
     case CompactionState::kCancelled:
-      return History::kRefused;
+      return HistoryGroup::kRefused;
     case CompactionState::kInitiated:
     case CompactionState::kWorking:
     case CompactionState::kReadyForCleaning:
-      return History::kNone;
+      return HistoryGroup::kNone;
   }
-  return History::kNone;
+  return HistoryGroup::kNone;
 }
 
-int64_t Kept(History group, const Options& options) {
+int64_t Kept(HistoryGroup group, const Options& options) {
   switch (group) {
-    case History::kSucceeded:
+    case HistoryGroup::kSucceeded:
       return options.history_succeeded;
-    case History::kFailed:
+    case HistoryGroup::kFailed:
       return std::max(options.history_failed, options.failed_threshold);
-    case History::kNotInitiated:
+    case HistoryGroup::kNotInitiated:
       return options.history_not_initiated;
     default:
       return options.history_refused;
@@ -66,10 +66,10 @@ const CompactionRow* FindDuplicate(std::span<const CompactionRow> of_object,
 std::vector<CompactionId> HistoryToDrop(std::span<const CompactionRow> of_object,
                                         const Options& options) {
   std::vector<CompactionId> drop;
-  std::map<History, int64_t> seen;
+  std::map<HistoryGroup, int64_t> seen;
   for (size_t i = of_object.size(); i-- > 0;) {
-    const History group = GroupOf(of_object[i].state);
-    if (group == History::kNone) continue;
+    const HistoryGroup group = GroupOf(of_object[i].state);
+    if (group == HistoryGroup::kNone) continue;
     if (++seen[group] > Kept(group, options)) drop.push_back(of_object[i].id);
   }
   std::reverse(drop.begin(), drop.end());
@@ -82,11 +82,12 @@ std::vector<const CompactionRow*> Outdated(std::span<const CompactionRow> of_obj
   bool any = false;
   for (size_t i = of_object.size(); i-- > 0;) {
     const CompactionRow& row = of_object[i];
-    const History group = GroupOf(row.state);
-    if (group == History::kSucceeded) {
+    const HistoryGroup group = GroupOf(row.state);
+    if (group == HistoryGroup::kSucceeded) {
       any = true;
       major |= row.type == CompactionType::kMajor;
-    } else if (group != History::kNone && (major || (any && row.type == CompactionType::kMinor))) {
+    } else if (group != HistoryGroup::kNone &&
+               (major || (any && row.type == CompactionType::kMinor))) {
       outdated.push_back(&row);
     }
   }

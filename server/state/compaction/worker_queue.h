@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 
 #include "server/state/commands.h"
+#include "server/state/compaction/compactions.h"
 
 namespace skep::state {
 

@@ -39,12 +39,12 @@ void WatchForLeap(State::Impl& s, Timestamp now, Unit& unit) {
 
 }  // namespace
 
-std::optional<Timestamp> State::FutureCommitTime(Now now) const {
+std::optional<Timestamp> History::FutureCommitTime(Now now) const {
   const Timestamp next = impl_->history.earliest_next();
   return next > now.wall + kClockPatience ? std::optional(next) : std::nullopt;
 }
 
-void State::CorrectCommitTimes(Now now, Unit& unit) {
+void History::CorrectCommitTimes(Now now, Unit& unit) {
   Impl& s = *impl_;
   WatchForLeap(s, now.wall, unit);
   if (!FutureCommitTime(now)) return s.clock_behind_since.reset();

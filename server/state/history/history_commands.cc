@@ -1,12 +1,11 @@
 // The versions of tables, and who may read which of them.
 
-#include "server/state/history/history_commands.h"
-
 #include <algorithm>
 #include <set>
 #include <utility>
 
 #include "server/state/errors.h"
+#include "server/state/history/history.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/history/read_properties.h"
@@ -108,7 +107,7 @@ void State::Impl::RestartHistory(TableId table, Now now, Unit& unit) {
   history.Restart(table, now.wall, unit.effects());
 }
 
-absl::StatusOr<VersionList> State::Versions(
+absl::StatusOr<VersionList> History::Versions(
     TxnId txn, const TableName& name, int64_t first, size_t limit, Now now, Unit& unit) {
   SKEP_ASSIGN_OR_RETURN(const PinnedTable table, PinHistory(*impl_, txn, name, now, unit));
   const TableHistory& history = impl_->history;
@@ -118,7 +117,7 @@ absl::StatusOr<VersionList> State::Versions(
   return list;
 }
 
-absl::StatusOr<PastState> State::FindPast(
+absl::StatusOr<PastState> History::FindPast(
     TxnId txn, const TableName& name, const HistoryPoint& point, Now now, Unit& unit) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(const PinnedTable table, PinHistory(s, txn, name, now, unit));
@@ -135,9 +134,9 @@ absl::StatusOr<PastState> State::FindPast(
   return s.history.Find(std::move(current), point, table.cutoff, now.wall);
 }
 
-std::vector<std::string> State::PastPartitions(const PastState& past,
-                                               const std::string& after,
-                                               size_t limit) const {
+std::vector<std::string> History::PastPartitions(const PastState& past,
+                                                 const std::string& after,
+                                                 size_t limit) const {
   const Registry::PartitionMap& all = impl_->registry.Partitions(past.table.id);
   std::vector<std::string> names;
   for (auto it = all.upper_bound(after); it != all.end() && names.size() < limit; ++it) {
@@ -149,27 +148,28 @@ std::vector<std::string> State::PastPartitions(const PastState& past,
   return names;
 }
 
-PastFiles State::FilesSince(const TableRow& table,
-                            const std::string& partition,
-                            Timestamp time) const {
+PastFiles History::FilesSince(const TableRow& table,
+                              const std::string& partition,
+                              Timestamp time) const {
   const Impl& s = *impl_;
   return {{.partition = partition, .unrecorded = s.files.Of(table, partition).unrecorded},
           s.history.ReplacedSince(table.id, partition, time) +
               EncodeRecordedFiles(s.files.FilesOf(table.id, partition))};
 }
 
-std::vector<CommittedVersion> State::NewestVersions(TableId table, int64_t limit, Now now) const {
-  const VersionRange ended = VersionsEndedBy(table, Timestamp::max(), now);
+std::vector<CommittedVersion> History::NewestVersions(TableId table, int64_t limit, Now now) const {
+  const VersionRange ended = impl_->parts.trash.VersionsEndedBy(table, Timestamp::max(), now);
   const int64_t newest = ended.last + 1;
   return impl_->history.VersionsFrom(table, std::max(ended.first, newest - limit + 1), SIZE_MAX);
 }
 
-TrashLimits State::ExpireHistory(TableId table, Now now, Unit& unit) {
+TrashLimits History::ExpireHistory(TableId table, Now now, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const row = s.registry.Find(table);
   if (row == nullptr) return {};
   Timestamp oldest_reader = now.wall;
-  for (const Pin& pin : PinsOf(table, now)) oldest_reader = std::min(oldest_reader, pin.open_time);
+  for (const Pin& pin : impl_->parts.compactions.PinsOf(table, now))
+    oldest_reader = std::min(oldest_reader, pin.open_time);
   const std::chrono::milliseconds retention = s.RetentionOf(*row).history;
   s.history.Expire(table, oldest_reader - retention, now.wall, unit.effects());
   const Timestamp erased = s.history.ErasedAt(table);
@@ -178,10 +178,10 @@ TrashLimits State::ExpireHistory(TableId table, Now now, Unit& unit) {
   return {needed_after, erased, s.history.ErasedBatches(table)};
 }
 
-absl::Status State::EraseHistoryOf(const TableName& name,
-                                   const std::set<Timestamp>& batches,
-                                   Now now,
-                                   Unit& unit) {
+absl::Status History::EraseHistoryOf(const TableName& name,
+                                     const std::set<Timestamp>& batches,
+                                     Now now,
+                                     Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(name);
   if (table == nullptr) return NoSuchTable(name);

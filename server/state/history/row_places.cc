@@ -294,9 +294,11 @@ void NotePurge(State::Impl& s, const DroppedTableRow& table, Unit& unit) {
       TableId(), {{"", RowPlaceKey(table.name, RowPlace::kDirectory, table.location), ""}}, unit);
 }
 
-LeftCopies State::CopiesOf(const TableRow& table) const { return CopyFinder(*impl_, table).Find(); }
+LeftCopies History::CopiesOf(const TableRow& table) const {
+  return CopyFinder(*impl_, table).Find();
+}
 
-std::vector<std::string> State::LocationsLeftBy(const TableRow& table) const {
+std::vector<std::string> History::LocationsLeftBy(const TableRow& table) const {
   std::vector<std::string> locations = PlacesOfMoves(*impl_, table);
   std::erase_if(locations, [&](const std::string& location) { return IsInUse(*impl_, location); });
   return locations;

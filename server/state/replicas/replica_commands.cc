@@ -328,10 +328,10 @@ class ReplicaCommit {
 
 }  // namespace
 
-absl::Status State::CommitReplicas(TxnId id,
-                                   const std::vector<ReplicaChange>& changes,
-                                   Now now,
-                                   Unit& unit) {
+absl::Status Replicas::CommitReplicas(TxnId id,
+                                      const std::vector<ReplicaChange>& changes,
+                                      Now now,
+                                      Unit& unit) {
   Impl& s = *impl_;
   if (s.IsCommitted(id)) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const OpenTxn* const txn, s.Use(id, now, unit));
@@ -344,7 +344,7 @@ absl::Status State::CommitReplicas(TxnId id,
   return absl::OkStatus();
 }
 
-std::map<int64_t, TxnId> State::NoteReplication(int64_t run, Unit& unit) {
+std::map<int64_t, TxnId> Replicas::NoteReplication(int64_t run, Unit& unit) {
   const std::string prefix = "skep.run.";
   Impl& s = *impl_;
   const TxnId last(s.txns.next().value() - 1);

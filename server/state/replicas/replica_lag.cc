@@ -19,11 +19,11 @@ std::string ReplicaRoundKey(uint64_t store, const TableName& name) {
 
 }  // namespace
 
-void State::NoteReplicaRound(uint64_t store, const TableName& name, Timestamp time, Unit& unit) {
+void Replicas::NoteReplicaRound(uint64_t store, const TableName& name, Timestamp time, Unit& unit) {
   impl_->attachments.SetTime(ReplicaRoundKey(store, name), time, unit);
 }
 
-std::vector<ReplicaLag> State::ReplicaLags(Timestamp now) const {
+std::vector<ReplicaLag> Replicas::ReplicaLags(Timestamp now) const {
   const Impl& s = *impl_;
   std::vector<ReplicaLag> lags;
   for (const auto& [name, id] : s.registry.names()) {

@@ -165,7 +165,7 @@ void State::Reap(Now now, Unit& unit) {
   }
   for (TxnId id : s.lingering_leases.Over(now.mono, kMaxEndedAtOnce)) s.StopLingering(id);
   s.ForgetOutdated(now, unit);
-  CorrectCommitTimes(now, unit);
+  history().CorrectCommitTimes(now, unit);
   s.notifications.Expire(now.wall, unit.effects());
 }
 

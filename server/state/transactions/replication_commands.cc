@@ -166,7 +166,8 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
     compaction.initiator = "replication";
     compaction.reason =
         fmt::format("{} aborted write ids came from another server", command.aborted.Count());
-    SKEP_ASSIGN_OR_RETURN(const EnqueuedCompaction queued, Enqueue(compaction, now, unit));
+    SKEP_ASSIGN_OR_RETURN(const EnqueuedCompaction queued,
+                          compactions().Enqueue(compaction, now, unit));
     adopted.compactions.push_back(queued.id);
   }
   return adopted;

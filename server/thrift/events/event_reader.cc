@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/hive/hive_clients.h"
 #include "server/state/notifications/encoding.h"
 
 namespace skep::thrift {
@@ -29,9 +30,10 @@ void ForEachNotification(Caller& caller,
   int64_t last = INT64_MAX;
   do {
     const std::vector<NotificationRow> rows = Check(caller.Read([&](const state::State& state) {
-      last = std::min(last, state.notifications().last_id());
-      if (expired == ExpiredEvents::kSkip) id = std::max(id, state.notifications().first_id() - 1);
-      return state.notifications().RowsAfter(id);
+      last = std::min(last, state.hive_clients().notifications().last_id());
+      if (expired == ExpiredEvents::kSkip)
+        id = std::max(id, state.hive_clients().notifications().first_id() - 1);
+      return state.hive_clients().notifications().RowsAfter(id);
     }));
     for (const NotificationRow& row : rows) {
       int64_t first = row.first_id;
@@ -46,8 +48,9 @@ void ForEachNotification(Caller& caller,
 }
 
 std::vector<state::Notification::Write> CommittedWritesOf(Caller& caller, TxnId txn) {
-  const std::vector<NotificationRow> rows = caller.Read(
-      [&](const state::State& state) { return state.notifications().RowsWithCommitOf(txn); });
+  const std::vector<NotificationRow> rows = caller.Read([&](const state::State& state) {
+    return state.hive_clients().notifications().RowsWithCommitOf(txn);
+  });
   for (const NotificationRow& row : rows) {
     for (state::Notification& one : NotificationsIn(row)) {
       if (one.type == state::Notification::Type::kCommitTxn && one.txns.front() == txn)

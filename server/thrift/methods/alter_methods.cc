@@ -9,6 +9,7 @@
 #include "proto/hive/s3a_scheme.h"
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/state/locations/locations.h"
 #include "server/thrift/column_changes.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
@@ -87,7 +88,8 @@ bool IsFormerLocation(Caller& caller, Text given) {
   const std::string location =
       fs::WithSchemeOfRoot(caller.environment().roots, fs::NormalizeLocation(given).value_or(""));
   return IsInWarehouse(caller.environment(), location) &&
-         caller.Read([&](const state::State& state) { return state.IsRetired(location); }) &&
+         caller.Read(
+             [&](const state::State& state) { return state.locations().IsRetired(location); }) &&
          absl::IsNotFound(caller.environment().fs.Stat(location).status());
 }
 
@@ -201,7 +203,7 @@ void AlterMethods::AlterTransactional(const hive::CatalogTable& current,
 Attachments AlterMethods::DescriptorsWith(const TableRow& table,
                                           const std::vector<hive::FieldSchema>& columns) {
   Attachments all = caller_.Read([&](const state::State& state) {
-    return state.AttachmentsOf(table.id, "", hive::kDescriptorPrefix);
+    return state.catalog().AttachmentsOf(table.id, "", hive::kDescriptorPrefix);
   });
   for (Attachment& one : all) {
     auto descriptor = Check(hive::Decode<hive::StorageDescriptor>(one.value));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "proto/hive/table_conversion.h"
+#include "server/state/hive/hive_clients.h"
 #include "storage/base/text.h"
 
 namespace skep::thrift {
@@ -24,7 +25,9 @@ void ConnectionMethods::get_config_value(std::string& result, Text name, Text fa
   if (name == "metastore.catalog.default") result = "hive";
   // Impala follows the notification log only if this is set.
   if (name.ends_with("metastore.dml.events")) {
-    const auto is_kept = [](const state::State& state) { return state.notifications().enabled(); };
+    const auto is_kept = [](const state::State& state) {
+      return state.hive_clients().notifications().enabled();
+    };
     result = caller_.Read(is_kept) ? "true" : "false";
   }
   // With this, Spark reports a filter that fails instead of fetching all partitions.

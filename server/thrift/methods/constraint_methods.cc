@@ -28,7 +28,7 @@ hive::SQLAllTableConstraints ConstraintMethods::Of(Text database, Text table) {
     const TableConstraint& key =
         *std::ranges::find(row.constraints, entry.fk_name, &TableConstraint::name);
     entry.__set_pk_name(caller_.Read([&](const state::State& state) {
-      const TableRow* const parent = state.FindTable(key.parent_id);
+      const TableRow* const parent = state.catalog().FindTable(key.parent_id);
       for (const TableConstraint& one : parent == nullptr ? row.constraints : parent->constraints) {
         const bool is_key = one.kind == TableConstraint::Kind::kPrimaryKey ||
                             one.kind == TableConstraint::Kind::kUnique;

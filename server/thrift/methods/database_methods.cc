@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/wire/catalog_wire.h"
+#include "server/state/locations/locations.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/view_builds.h"
 #include "storage/fs/location.h"
@@ -91,8 +92,9 @@ void DatabaseMethods::drop_database(Text name, bool delete_data, bool cascade) {
   caller_.Call<v1::DropDatabaseResponse>(request);
   const Environment& environment = caller_.environment();
   if (delete_data && IsInWarehouse(environment, fs::ParentPath(database.location)) &&
-      caller_.Read([&](const state::State& state) { return state.UsersOf(database.location); }) ==
-          0)
+      caller_.Read([&](const state::State& state) {
+        return state.locations().UsersOf(database.location);
+      }) == 0)
     environment.fs.RemoveEmptyDirectory(database.location).IgnoreError();
 }
 

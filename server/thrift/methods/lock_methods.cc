@@ -34,7 +34,7 @@ void FitToTable(const state::State& state,
   const v1::LockResource& resource = component.resource();
   if (resource.table().empty()) return;
   const TableRow* const table =
-      state.FindTable(TableName{resource.database(), AsciiLower(resource.table())});
+      state.catalog().FindTable(TableName{resource.database(), AsciiLower(resource.table())});
   if (table == nullptr) {
     if (given.operationType == hive::DataOperationType::SELECT &&
         resource.database() != "_dummy_database")

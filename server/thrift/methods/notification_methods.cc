@@ -8,6 +8,7 @@
 
 #include "proto/hive/table_conversion.h"
 #include "server/state/errors.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/events/event_reader.h"
 #include "server/thrift/events/hive_events.h"
 #include "server/thrift/table_partitions.h"
@@ -78,7 +79,9 @@ void NotificationMethods::get_current_notificationEventId(
     hive::CurrentNotificationEventId& result) {
   // Without a log, it is an id from which no later log continues.
   result.eventId = caller_.Read([](const state::State& state) {
-    return state.notifications().enabled() ? state.notifications().last_id() : 0;
+    return state.hive_clients().notifications().enabled()
+               ? state.hive_clients().notifications().last_id()
+               : 0;
   });
 }
 
@@ -146,11 +149,11 @@ void NotificationMethods::fire_listener_event(hive::FireEventResponse& result,
   const state::ChangeTable command{.file_changes = FileChangesOf(given, table)};
   caller_.CheckMayWrite(table.name);
   Check(caller_.Run([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
-    SKEP_RETURN_IF_ERROR(state.UpdateTable(table.name, command, now, unit));
-    if (!state.notifications().enabled()) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(state.catalog().UpdateTable(table.name, command, now, unit));
+    if (!state.hive_clients().notifications().enabled()) return absl::OkStatus();
     // The log gets the inserts before the overwrites.
     constexpr auto kInsert = Notification::Type::kInsert;
-    int64_t insert = state.notifications().last_id();
+    int64_t insert = state.hive_clients().notifications().last_id();
     int64_t other =
         insert + std::ranges::count(command.file_changes, kInsert, &state::FileChange::type);
     for (const state::FileChange& change : command.file_changes)
@@ -174,7 +177,7 @@ void NotificationMethods::get_all_write_event_info(std::vector<hive::WriteEventI
 void NotificationMethods::DescribeWrite(const Notification::Write& write,
                                         std::vector<hive::WriteEventInfo>& result) {
   const TableName name = caller_.Read([&](const state::State& state) {
-    const TableRow* const row = state.FindTable(write.table);
+    const TableRow* const row = state.catalog().FindTable(write.table);
     return row == nullptr ? TableName() : row->name;
   });
   const std::optional<hive::CatalogTable> table = caller_.FindTable(name.database, name.table);

@@ -55,8 +55,9 @@ void TableLookups::ForEachTable(Text database,
   for (std::string after;;) {
     auto page = caller_.Read([&](const state::State& state) {
       std::vector<std::pair<TableRow, std::string>> tables;
-      for (state::TableInfo& info : state.Tables(name, after, kTablesPerPage)) {
-        const std::string_view fields = state.AttachmentOf(info.row.id, "", hive::kFieldsKey);
+      for (state::TableInfo& info : state.catalog().Tables(name, after, kTablesPerPage)) {
+        const std::string_view fields =
+            state.catalog().AttachmentOf(info.row.id, "", hive::kFieldsKey);
         tables.emplace_back(std::move(info.row), fields);
       }
       return tables;

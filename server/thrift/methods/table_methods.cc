@@ -9,6 +9,7 @@
 #include "proto/hive/table_conversion.h"
 #include "proto/wire/catalog_wire.h"
 #include "server/state/errors.h"
+#include "server/state/locations/locations.h"
 #include "server/thrift/methods/constraint_methods.h"
 #include "server/thrift/table_partitions.h"
 #include "server/thrift/table_sizes.h"
@@ -183,8 +184,9 @@ void TableMethods::Define(const v1::CreateTableRequest& request,
   const MonoTime deadline = caller_.Now() + kLocationTimeout;
   absl::Status status;
   while (true) {
-    const bool held = caller_.Read(
-        [&](const state::State& state) { return state.AwaitsDroppedTable(row.location); });
+    const bool held = caller_.Read([&](const state::State& state) {
+      return state.locations().AwaitsDroppedTable(row.location);
+    });
     status = caller_.TryCall(request, &response);
     if (status.ok() && request.write_id() != 0) ForgetPlan(row.name);
     if (ReasonOf(status) != ErrorReason::kLocationNotAllowed) return Check(status);

@@ -8,6 +8,7 @@
 
 #include "proto/metastore/kerberos_transport.h"
 #include "proto/wire/base_wire.h"
+#include "server/state/hive/hive_clients.h"
 #include "server/thrift/tokens/token_format.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -23,7 +24,7 @@ absl::StatusOr<state::DelegationToken> FindPresented(const std::optional<TokenCr
     return MakeError(ErrorReason::kInvalidRequest,
                      "this is no delegation token; send what get_delegation_token returned");
   }
-  std::optional<state::DelegationToken> token = state.FindToken(given->id, now);
+  std::optional<state::DelegationToken> token = state.hive_clients().FindToken(given->id, now);
   if (token && SecretsAreEqual(token->password, given->password)) return *std::move(token);
   return MakeError(ErrorReason::kUnauthenticated, kUnknownToken);
 }
@@ -101,7 +102,7 @@ void TokenMethods::get_delegation_token(std::string& result, Text owner, Text re
                token.last_expiry = now.wall + rules.max_lifetime;
                token.expiry = std::min(now.wall + rules.renew_interval, token.last_expiry);
                result = MintToken(token, now.wall);
-               state.PutToken(token, now.wall, unit);
+               state.hive_clients().PutToken(token, now.wall, unit);
                return absl::OkStatus();
              });
 }
@@ -118,7 +119,7 @@ int64_t TokenMethods::renew_delegation_token(Text text) {
                  return TokenDenied(user, "renew a token whose renewer is '" + token.renewer + "'");
                token.expiry = std::min(now.wall + caller_.environment().tokens.renew_interval,
                                        token.last_expiry);
-               state.PutToken(token, now.wall, unit);
+               state.hive_clients().PutToken(token, now.wall, unit);
                return absl::OkStatus();
              });
   return token.expiry.time_since_epoch().count();
@@ -134,7 +135,7 @@ void TokenMethods::cancel_delegation_token(Text text) {
                SKEP_ASSIGN_OR_RETURN(token, FindPresented(given, state, now.wall));
                if (user != token.owner && user != token.renewer && user != token.issued_to)
                  return TokenDenied(user, "cancel a token of " + token.owner);
-               state.EraseToken(token.id, unit);
+               state.hive_clients().EraseToken(token.id, unit);
                return absl::OkStatus();
              });
 }

@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "proto/hive/MetastoreService.h"
+#include "server/state/hive/delegation_tokens.h"
 #include "server/thrift/caller.h"
 
 namespace skep::thrift {

@@ -7,6 +7,8 @@
 #include "proto/hive/id_lists.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
+#include "server/state/hive/hive_clients.h"
+#include "server/state/locations/locations.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/methods/lock_methods.h"
 #include "storage/base/status_macros.h"
@@ -35,7 +37,7 @@ void CheckNone(const google::protobuf::RepeatedField<int64_t>& ids,
 
 // Hive takes a write id for DDL too, under an exclusive lock that declares no operation.
 bool OnlyAlters(const state::State& state, TxnId txn, const TableName& name) {
-  const TableRow* const table = state.FindTable(name);
+  const TableRow* const table = state.catalog().FindTable(name);
   return table != nullptr &&
          std::ranges::any_of(
              state.Locks({.txn = txn, .limit = INT64_MAX}), [&](const LockRow& lock) {
@@ -136,11 +138,12 @@ WriteIdSnapshot TransactionMethods::WriteIdsOf(const TableName& name,
   caller_.CheckMayRead(name.database);
   WriteIdSnapshot write_ids{.table = name};
   Check(caller_.Run([&](state::State& state, state::Now, state::Unit&) -> absl::Status {
-    const TableRow* const table = state.FindTable(name);
+    const TableRow* const table = state.catalog().FindTable(name);
     if (table == nullptr) return absl::OkStatus();
-    SKEP_RETURN_IF_ERROR(state.CheckNotSuspended(table->id));
+    SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(table->id));
     SKEP_ASSIGN_OR_RETURN(
-        write_ids, state.WriteIdsUnder(table->id, txns.value_or(ValidIds{.high = INT64_MAX})));
+        write_ids,
+        state.hive_clients().WriteIdsUnder(table->id, txns.value_or(ValidIds{.high = INT64_MAX})));
     return absl::OkStatus();
   }));
   return write_ids;
@@ -166,7 +169,7 @@ WriteId TransactionMethods::PlanTable(const TableName& name, TxnId txn) {
       caller_, DefaultDirectory(caller_, name, TableKind::kFullAcid), Vacancy::kNoDirectory);
   const PlannedTables::Plan plan = caller_.Read([&](const state::State& state) {
     return caller_.shared().planned_tables.Add(
-        state, name, {txn, state.FirstWriteIdAt(location), location});
+        state, name, {txn, state.locations().FirstWriteIdAt(location), location});
   });
   if (plan.txn != txn)
     Throw<hive::MetaException>(fmt::format(
@@ -219,7 +222,7 @@ int64_t TransactionMethods::get_latest_txnid_in_conflict(int64_t txn) {
   request.set_txn_id(txn);
   bool outdated = false;
   caller_.Call<v1::GetTransactionResponse>(request, [&](const state::State& state, state::Now) {
-    outdated = state.IsOutdated(TxnId(txn));
+    outdated = state.hive_clients().IsOutdated(TxnId(txn));
   });
   return outdated ? txn + 1 : 0;
 }

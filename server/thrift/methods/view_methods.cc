@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/state/catalog/views.h"
 #include "server/thrift/view_builds.h"
 #include "storage/model/hive/hive_view.h"
 
@@ -90,7 +91,7 @@ bool ViewMethods::heartbeat_lock_materialization_rebuild(Text database, Text vie
   caller_.CheckMayRead(database);
   const LockResource resource{DatabaseName(database), AsciiLower(view), ""};
   return txn > 0 && caller_.Read([&](const state::State& state) {
-    return !state.ViewLocks({.resource = resource, .txn = TxnId(txn)}).empty();
+    return !state.views().ViewLocks({.resource = resource, .txn = TxnId(txn)}).empty();
   });
 }
 

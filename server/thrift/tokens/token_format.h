@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/state/delegation_tokens.h"
+#include "server/state/hive/delegation_tokens.h"
 
 namespace skep::thrift {
 

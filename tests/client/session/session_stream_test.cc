@@ -38,7 +38,7 @@ int64_t OpenTxns(StreamWorld& world) {
 }
 
 std::vector<std::string> Partitions(StreamWorld& world) {
-  auto found = world.server->core->state().Partitions(kOrders, "", 100);
+  auto found = world.server->core->state().catalog().Partitions(kOrders, "", 100);
   EXPECT_THAT(found, IsOk());
   return found.ok() ? *found : std::vector<std::string>();
 }

@@ -204,7 +204,7 @@ class StreamWorld : public SessionConnector, public Transport {
       command.schema.columns = *ParseColumns("id bigint");
       command.schema.partition_columns = *ParseColumns("p int");
       command.location = "/w/sales.db/" + table;
-      EXPECT_THAT(state.Create(command, now, unit), testing::IsOk());
+      EXPECT_THAT(state.catalog().Create(command, now, unit), testing::IsOk());
     });
   }
 

@@ -138,7 +138,7 @@ TEST_F(CleanerTest, ComesBackWhenTheCauseIsGoneInTime) {  // RB-1
 TEST_F(CleanerTest, IsGivenAnotherTryByACompactionThatHasNothingToMerge) {  // RB-1, WK-8
   for (int i = 0; i < 6; ++i) {
     ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-      return s.FinishCleaning({id_, false, "permission denied", {}}, now, unit);
+      return s.compactions().FinishCleaning({id_, false, "permission denied", {}}, now, unit);
     }),
                 IsOk());
   }
@@ -230,7 +230,7 @@ TEST_F(CleanerTest, RestsWhereTheStoreHasNoRoomForItsReport) {
 
 TEST_F(CleanerTest, LeavesATableWithNoCleanupAlone) {  // CL-7
   ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-    return s.SetProperties(NameOf("t"), {{"NO_CLEANUP", "true"}}, {}, now, unit);
+    return s.catalog().SetProperties(NameOf("t"), {{"NO_CLEANUP", "true"}}, {}, now, unit);
   }),
               IsOk());
   world_.CleanOnce();

@@ -113,7 +113,7 @@ TEST_F(DirectoryDeskTest, AcceptsNoFilesWhileACompactionRuns) {
   ASSERT_THAT(audit(AuditMode::kVerify), IsOk());
   world_.Enqueue("t", "", CompactionType::kMajor);
   const TxnId compactor = world_.port.Do([](state::State& s, state::Now now, state::Unit& unit) {
-    return s.Claim({"w"}, now, unit).value()->row.txn;
+    return s.compactions().Claim({"w"}, now, unit).value()->row.txn;
   });
   std::filesystem::remove_all(world_.Dir("t") + "/delta_0000001_0000001_0000");
   EXPECT_THAT(audit(AuditMode::kAccept),
@@ -212,7 +212,7 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheCleanerGaveUp) {  // RB-1
   world_.WorkOnce();
   for (int i = 0; i < 6; ++i) {
     ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-      return s.FinishCleaning({id, false, "permission denied", {}}, now, unit);
+      return s.compactions().FinishCleaning({id, false, "permission denied", {}}, now, unit);
     }),
                 IsOk());
   }
@@ -389,7 +389,7 @@ TEST_F(DirectoryDeskTest, ScansForRegister) {
       [&](auto done) { desk_.ScanForRegister(request, std::move(done)); });
   ASSERT_THAT(found, IsOk());
   auto info = world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-    return s.Register(found->command, now, unit);
+    return s.catalog().Register(found->command, now, unit);
   });
   ASSERT_THAT(info, IsOk());
   EXPECT_THAT(world_.Rows(world_.Open(), "old"), SizeIs(1));

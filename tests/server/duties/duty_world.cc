@@ -27,13 +27,15 @@ TableRow DutyWorld::CreateTable(const std::string& name,
   command.properties = properties;
   command.location = Warehouse() + "/sales.db/" + name;
   EXPECT_THAT(fs.CreateDirectories(command.location), IsOk());
-  auto info = port.Do([&](State& s, Now now, Unit& unit) { return s.Create(command, now, unit); });
+  auto info = port.Do(
+      [&](State& s, Now now, Unit& unit) { return s.catalog().Create(command, now, unit); });
   EXPECT_THAT(info, IsOk());
   return info.ok() ? info->row : TableRow();
 }
 
 TableRow DutyWorld::Table(const std::string& name) const {
-  auto info = const_cast<testing::MemoryCommandPort&>(port).state().GetTable(NameOf(name));
+  auto info =
+      const_cast<testing::MemoryCommandPort&>(port).state().catalog().GetTable(NameOf(name));
   EXPECT_THAT(info, IsOk());
   return info.ok() ? info->row : TableRow();
 }
@@ -140,8 +142,8 @@ CompactionId DutyWorld::Enqueue(const std::string& name,
   command.partition = partition;
   command.type = type;
   command.initiator = "desk-manual";
-  auto answer =
-      port.Do([&](State& s, Now now, Unit& unit) { return s.Enqueue(command, now, unit); });
+  auto answer = port.Do(
+      [&](State& s, Now now, Unit& unit) { return s.compactions().Enqueue(command, now, unit); });
   EXPECT_THAT(answer, IsOk());
   if (!answer.ok()) return CompactionId();
   EXPECT_TRUE(answer->accepted) << answer->message;
@@ -157,7 +159,7 @@ CompactionRow DutyWorld::Compaction(CompactionId id) const {
 }
 
 std::vector<CompactionRow> DutyWorld::Compactions() const {
-  return const_cast<testing::MemoryCommandPort&>(port).state().Compactions({});
+  return const_cast<testing::MemoryCommandPort&>(port).state().compactions().List({});
 }
 
 void DutyWorld::WorkOnce() {

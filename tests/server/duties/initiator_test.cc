@@ -201,7 +201,7 @@ TEST_F(InitiatorTest, ComesBackWhenTheRunningCompactionIsOver) {
   world_.executor.RunReady();
   EXPECT_THAT(world_.Compactions(), SizeIs(1)) << "IN-5";
   ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-    return s.Cancel(asked, now, unit);
+    return s.compactions().Cancel(asked, now, unit);
   }),
               IsOk());
   world_.executor.Advance(std::chrono::minutes(5));

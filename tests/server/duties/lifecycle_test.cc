@@ -141,7 +141,7 @@ TEST(Lifecycle, TakesOverARealTableCompactsAndCleansIt) {
   SKEP_ASSERT_OK_AND_ASSIGN(const RegisterScanResult found,
                             ScanForRegister(world.fs, {NameOf("nation"), dir, {}, "", ""}));
   ASSERT_THAT(world.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-    return s.Register(found.command, now, unit);
+    return s.catalog().Register(found.command, now, unit);
   }),
               IsOk());
   const auto rows = [&] {

@@ -32,12 +32,13 @@ class SchedulingTest : public ::testing::Test {
 
   absl::StatusOr<state::EnqueuedCompaction> Request(state::EnqueueCompaction command) {
     command.table = NameOf("t");
-    return world_.port.Do([&](State& s, Now now, Unit& u) { return s.Enqueue(command, now, u); });
+    return world_.port.Do(
+        [&](State& s, Now now, Unit& u) { return s.compactions().Enqueue(command, now, u); });
   }
 
   void SetProperty(const std::string& key, const std::string& value) {
     ASSERT_THAT(world_.port.Do([&](State& s, Now now, Unit& unit) {
-      return s.SetProperties(NameOf("t"), {{key, value}}, {}, now, unit);
+      return s.catalog().SetProperties(NameOf("t"), {{key, value}}, {}, now, unit);
     }),
                 IsOk());
   }
@@ -55,7 +56,8 @@ class SchedulingTest : public ::testing::Test {
   }
 
   void Cancel(CompactionId id) {
-    ASSERT_THAT(world_.port.Do([&](State& s, Now now, Unit& u) { return s.Cancel(id, now, u); }),
+    ASSERT_THAT(world_.port.Do(
+                    [&](State& s, Now now, Unit& u) { return s.compactions().Cancel(id, now, u); }),
                 IsOk());
   }
 

@@ -26,7 +26,7 @@ class ScrubberTest : public ::testing::Test {
     ASSERT_THAT(world_.fs.CreateDirectories(fs::ParentPath(PathOf(name))), IsOk());
     std::ofstream(PathOf(name)) << std::string(size, 'x');
     world_.port.Do([&](state::State& state, state::Now, state::Unit& unit) {
-      state.UpdateRecord({.table = id, .put = {{kPath, size}}}, {}, unit);
+      state.files().UpdateRecord({.table = id, .put = {{kPath, size}}}, {}, unit);
       return true;
     });
   }
@@ -35,7 +35,7 @@ class ScrubberTest : public ::testing::Test {
     return world_.port.stored().files.at({world_.Table(name).id, "", kPath});
   }
   bool IsDamaged(const std::string& name) {
-    return !world_.port.state().DamagedPartitions(world_.Table(name).id).empty();
+    return !world_.port.state().files().DamagedPartitions(world_.Table(name).id).empty();
   }
 
   // One life of the daemon, which reads a megabyte per second.

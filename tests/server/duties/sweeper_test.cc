@@ -57,7 +57,8 @@ class SweeperTest : public ::testing::Test {
     TableChecker checker({}, world_.port, world_.executor, world_.fs);
     checker.SuspendTables(state);
     if (!asked) return;
-    for (const state::SweepTarget& table : state.SweepTargets()) checker.Begin(state, table.id);
+    for (const state::SweepTarget& table : state.files().SweepTargets())
+      checker.Begin(state, table.id);
     world_.executor.RunReady();
   }
 
@@ -69,7 +70,7 @@ class SweeperTest : public ::testing::Test {
   }
 
   state::TableView ViewOf(const std::string& table) {
-    return *world_.port.state().View(world_.Table(table).id);
+    return *world_.port.state().catalog().View(world_.Table(table).id);
   }
 
   DutyWorld world_;
@@ -153,8 +154,9 @@ TEST_F(SweeperTest, ExpiresTheTrash) {
 
 TEST_F(SweeperTest, UnlistsAbortedTransactionsButKeepsTheirOutcomeAndCompactions) {
   world_.Enqueue("t", "", CompactionType::kMajor);
-  const TxnId compactor = world_.port.Do(
-      [](State& s, Now now, Unit& unit) { return s.Claim({"w"}, now, unit).value()->row.txn; });
+  const TxnId compactor = world_.port.Do([](State& s, Now now, Unit& unit) {
+    return s.compactions().Claim({"w"}, now, unit).value()->row.txn;
+  });
   world_.Abort(compactor);
   TxnId aborted;
   for (int i = 0; i < 250; ++i) {

@@ -116,7 +116,7 @@ TEST_F(WorkerTest, RefusesHive2sLayoutAndChangesNothing) {
                         command.location,
                         std::filesystem::copy_options::recursive);
   ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-    return s.Register(command, now, unit);
+    return s.catalog().Register(command, now, unit);
   }),
               IsOk());
   const std::string& partition = command.partitions[0];

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "server/state/compaction/compactions.h"
 #include "storage/model/errors.h"
 #include "tests/server/loop/core_fixture.h"
 
@@ -295,7 +296,7 @@ TEST_F(BatchCoreTest, WatchersOfTheQueueHearOfDurableChangesOnly) {
   Run([](state::State& state, state::Now now, state::Unit& unit) {
     state::EnqueueCompaction command;
     command.table = {"sales", "orders"};
-    EXPECT_TRUE(state.Enqueue(command, now, unit).ok());
+    EXPECT_TRUE(state.compactions().Enqueue(command, now, unit).ok());
     return Verdict{};
   });
   EXPECT_EQ(heard, 0);

@@ -14,6 +14,7 @@
 
 #include "server/loop/batch_core.h"
 #include "server/loop/loop_executor.h"
+#include "server/state/catalog/catalog.h"
 #include "tests/testing/manual_clock.h"
 #include "tests/testing/memory_store.h"
 #include "tests/testing/status_matchers.h"
@@ -100,7 +101,7 @@ class CoreFixture : public ::testing::Test {
       command.name = {"sales", table};
       command.schema.columns = *ParseColumns("id bigint");
       command.location = "/w/sales.db/" + table;
-      const auto created = state.Create(command, now, unit);
+      const auto created = state.catalog().Create(command, now, unit);
       EXPECT_TRUE(created.ok()) << created.status().ToString();
       return Verdict{};
     });

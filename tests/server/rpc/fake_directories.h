@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/duties/directory_port.h"
+#include "server/state/compaction/compactions.h"
 
 namespace skep::rpc {
 

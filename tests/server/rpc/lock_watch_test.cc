@@ -26,7 +26,7 @@ class LockWatchTest : public StreamFixture {
       command.name = {"sales", "orders"};
       command.schema.columns = *ParseColumns("id bigint");
       command.location = "/w/orders";
-      EXPECT_TRUE(state.Create(command, now, unit).ok());
+      EXPECT_TRUE(state.catalog().Create(command, now, unit).ok());
     });
     holder_ = OpenTxn();
     held_ = Lock(holder_, LockKind::kExclusive);

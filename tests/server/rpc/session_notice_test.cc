@@ -245,7 +245,7 @@ TEST_F(SessionNoticeTest, AFusedBeginIsAllOrNothing) {
 
 TEST_F(SessionNoticeTest, AFusedBeginWhoseTableIsGoneAtTheGrantIsNothing) {
   OnState([&](state::State& state, state::Now now, state::Unit& unit) {
-    EXPECT_THAT(state.Drop(holder_, {"sales", "orders"}, now, unit), IsOk());
+    EXPECT_THAT(state.catalog().Drop(holder_, {"sales", "orders"}, now, unit), IsOk());
   });
   v1::SessionRequest request;
   AddBegin(request, 1);

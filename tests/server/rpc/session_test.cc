@@ -52,7 +52,7 @@ TEST_F(SessionTest, LaterOperationsWaitForACommitThatNeedsALookAtDirectories) {
     const state::CreateTable table{.name = {"sales", "t"},
                                    .schema = {*ParseColumns("id int"), *ParseColumns("p int")},
                                    .location = dir.path()};
-    EXPECT_THAT(state.Create(table, now, unit), IsOk());
+    EXPECT_THAT(state.catalog().Create(table, now, unit), IsOk());
   });
   const int64_t txn = OpenElsewhere().value();
   FakeStream& stream = Connect();

@@ -228,7 +228,7 @@ class SessionWorld : public ::testing::Test {
       command.schema.columns = *ParseColumns("id bigint");
       if (partitioned) command.schema.partition_columns = *ParseColumns("p int");
       command.location = "/w/sales.db/" + table;
-      EXPECT_THAT(state.Create(command, now, unit), testing::IsOk());
+      EXPECT_THAT(state.catalog().Create(command, now, unit), testing::IsOk());
     });
   }
   TxnId OpenElsewhere() {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/state/trash/trash.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 
@@ -39,7 +40,7 @@ class AlterationTest : public ::testing::Test {
   }
   void FinishPurge(const PurgeTarget& target) {
     server.Do([&](State& s, Now, Unit& u) {
-      s.FinishPurge(target, u);
+      s.trash().FinishPurge(target, u);
       return 0;
     });
   }
@@ -61,8 +62,8 @@ TEST_F(AlterationTest, ARenameNeedsItsLockAndAFreeName) {
   EXPECT_EQ(notices[0].lock, waiter);
   EXPECT_EQ(notices[0].answer.state, LockState::kNotAcquired);
   server.Restart();
-  EXPECT_EQ(server.state().GetTable(T("c"))->row.id, id);
-  EXPECT_THAT(server.state().GetTable(T("a")), HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_EQ(server.state().catalog().GetTable(T("c"))->row.id, id);
+  EXPECT_THAT(server.state().catalog().GetTable(T("a")), HasReason(ErrorReason::kNoSuchTable));
 }
 
 TEST_F(AlterationTest, AnOlderSnapshotNeverGetsAnotherTableByTheName) {
@@ -70,10 +71,11 @@ TEST_F(AlterationTest, AnOlderSnapshotNeverGetsAnotherTableByTheName) {
   const TxnId old = server.Open();
   ASSERT_THAT(Alter(OpenLocked("a"), {T("a"), T("b")}), IsOk());
   CreateTable again = Server::TableOf("a");
-  again.location = server.state().FreeDefaultLocation(T("a"), again.location);
+  again.location = server.state().catalog().FreeDefaultLocation(T("a"), again.location);
   EXPECT_EQ(again.location, "/w/a.v1");
   ASSERT_THAT(server.Create(again), IsOk());
-  EXPECT_EQ(server.state().FreeDefaultLocation(T("a"), "/w/a"), "/w/a.v1");  // for a repeat
+  EXPECT_EQ(server.state().catalog().FreeDefaultLocation(T("a"), "/w/a"),
+            "/w/a.v1");  // for a repeat
   server.Restart();
   for (const char* name : {"a", "b"}) {
     EXPECT_THAT(server.Allocate(old, T(name)), HasReason(ErrorReason::kSnapshotTooOld));
@@ -92,7 +94,7 @@ TEST_F(AlterationTest, NewColumnsConflictWithWritersThatTookNoLock) {
   ASSERT_THAT(Alter(OpenLocked("a"), wider), IsOk());
   EXPECT_THAT(server.Commit(writer, {{T("a"), {{"", WriteOp::kInsert}}}}),
               HasReason(ErrorReason::kWriteConflict));
-  EXPECT_EQ(server.state().GetTable(T("a"))->row.schema.columns, wider.columns);
+  EXPECT_EQ(server.state().catalog().GetTable(T("a"))->row.schema.columns, wider.columns);
 }
 
 TEST_F(AlterationTest, ADroppedPartitionStaysForOlderSnapshots) {
@@ -105,15 +107,15 @@ TEST_F(AlterationTest, ADroppedPartitionStaysForOlderSnapshots) {
   server.Restart();
   EXPECT_THAT(server.Partitions(T("a"), reader), IsOkAndHolds(ElementsAre("p=1")));
   EXPECT_THAT(server.Partitions(T("a"), TxnId()), IsOkAndHolds(IsEmpty()));
-  EXPECT_THAT(server.state().PurgeTargets(), IsEmpty());
+  EXPECT_THAT(server.state().trash().PurgeTargets(), IsEmpty());
   ASSERT_THAT(server.Commit(reader), IsOk());
-  const PurgeTarget first = server.state().PurgeTargets().at(0);
+  const PurgeTarget first = server.state().trash().PurgeTargets().at(0);
 
   server.Write("a", WriteOp::kInsert, "p=1");
   FinishPurge(first);
   EXPECT_THAT(server.Partitions(T("a"), TxnId()), IsOkAndHolds(ElementsAre("p=1")));
   ASSERT_THAT(DropPartition("p=1"), IsOk());
-  FinishPurge(server.state().PurgeTargets().at(0));
+  FinishPurge(server.state().trash().PurgeTargets().at(0));
   EXPECT_THAT(server.stored().partitions, IsEmpty());
 }
 
@@ -123,14 +125,15 @@ TEST_F(AlterationTest, APurgeWaitsForOlderSnapshotsAndSurvivesARestart) {
   const TxnId txn = OpenLocked("a");
   EXPECT_THAT(Alter(txn, {.table = T("a"), .purge = true}),
               HasReason(ErrorReason::kInvalidRequest));
-  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Drop(txn, T("a"), now, u); }),
-              IsOk());
+  ASSERT_THAT(
+      server.Do([&](State& s, Now now, Unit& u) { return s.catalog().Drop(txn, T("a"), now, u); }),
+      IsOk());
   ASSERT_THAT(Alter(txn, {.table = T("a"), .purge = true}), IsOk());
-  EXPECT_THAT(server.state().PurgeTargets(), IsEmpty());
+  EXPECT_THAT(server.state().trash().PurgeTargets(), IsEmpty());
   ASSERT_THAT(server.Commit(reader), IsOk());
   server.Restart();
   EXPECT_THAT(server.Create(Server::TableOf("a")), HasReason(ErrorReason::kLocationNotAllowed));
-  FinishPurge(server.state().PurgeTargets().at(0));
+  FinishPurge(server.state().trash().PurgeTargets().at(0));
   EXPECT_THAT(server.stored().dropped_tables, IsEmpty());
   EXPECT_THAT(server.Create(Server::TableOf("a")), IsOk());
 }
@@ -138,26 +141,27 @@ TEST_F(AlterationTest, APurgeWaitsForOlderSnapshotsAndSurvivesARestart) {
 TEST_F(AlterationTest, TheDefaultLocationIsUsableInTheBatchThatFinishesAPurge) {
   server.MakeTable("a");
   const TxnId txn = OpenLocked("a");
-  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Drop(txn, T("a"), now, u); }),
-              IsOk());
+  ASSERT_THAT(
+      server.Do([&](State& s, Now now, Unit& u) { return s.catalog().Drop(txn, T("a"), now, u); }),
+      IsOk());
   ASSERT_THAT(Alter(txn, {.table = T("a"), .purge = true}), IsOk());
   EXPECT_THAT(server.Do([&](State& s, Now, Unit& u) {
-    s.FinishPurge(s.PurgeTargets().at(0), u);
-    return s.CheckFree(T("a"), s.FreeDefaultLocation(T("a"), "/w/a"));
+    s.trash().FinishPurge(s.trash().PurgeTargets().at(0), u);
+    return s.catalog().CheckFree(T("a"), s.catalog().FreeDefaultLocation(T("a"), "/w/a"));
   }),
               IsOk());
-  EXPECT_EQ(server.state().FreeDefaultLocation(T("a"), "/w/a"), "/w/a");
+  EXPECT_EQ(server.state().catalog().FreeDefaultLocation(T("a"), "/w/a"), "/w/a");
 }
 
 TEST_F(AlterationTest, ADatabaseOutlivesItsTables) {
   const auto drop = [&] {
-    return server.Do([](State& s, Now, Unit& u) { return s.DropDatabase("db", u); });
+    return server.Do([](State& s, Now, Unit& u) { return s.catalog().DropDatabase("db", u); });
   };
   server.MakeTable("a");
   EXPECT_THAT(drop(), HasReason(ErrorReason::kOperationNotAllowed));
   ASSERT_THAT(server.DropTable("a"), IsOk());
   server.Restart();
-  EXPECT_THAT(server.state().Databases("", 10), SizeIs(1));
+  EXPECT_THAT(server.state().catalog().Databases("", 10), SizeIs(1));
   EXPECT_THAT(drop(), IsOkAndHolds(true));
   EXPECT_THAT(drop(), IsOkAndHolds(false));
 }
@@ -171,7 +175,7 @@ TEST_F(AlterationTest, OnlyOneWriterMovesAComparedProperty) {
   EXPECT_THAT(move(server.Open(), "", "1"), IsOk());
   EXPECT_THAT(move(late, "", "2"), HasReason(ErrorReason::kWriteConflict));
   EXPECT_THAT(move(server.Open(), "1", "3"), IsOk());
-  EXPECT_EQ(server.state().GetTable(T("a"))->row.properties.at("_meta.at"), "3");
+  EXPECT_EQ(server.state().catalog().GetTable(T("a"))->row.properties.at("_meta.at"), "3");
 }
 
 }  // namespace

@@ -24,18 +24,21 @@ class CatalogObjects : public ::testing::Test {
   using Kind = TableConstraint::Kind;
 
   absl::Status Update(const std::string& table, const TableUpdate& update) {
-    return server_.Do(
-        [&](State& s, Now now, Unit& u) { return s.UpdateTable(T(table), {update}, now, u); });
+    return server_.Do([&](State& s, Now now, Unit& u) {
+      return s.catalog().UpdateTable(T(table), {update}, now, u);
+    });
   }
   absl::Status Set(const std::string& table,
                    const Properties& set,
                    const std::vector<std::string>& unset = {}) {
-    return server_.Do(
-        [&](State& s, Now now, Unit& u) { return s.SetProperties(T(table), set, unset, now, u); });
+    return server_.Do([&](State& s, Now now, Unit& u) {
+      return s.catalog().SetProperties(T(table), set, unset, now, u);
+    });
   }
   absl::Status Store(const std::string& table, const StoredPartition& partition) {
-    return server_.Do(
-        [&](State& s, Now, Unit& u) { return s.SetPartitions({T(table), {partition}}, u); });
+    return server_.Do([&](State& s, Now, Unit& u) {
+      return s.catalog().SetPartitions({T(table), {partition}}, u);
+    });
   }
   absl::Status Commit(const CommitTxn& command) {
     return server_.Do([&](State& s, Now now, Unit& u) { return s.Commit(command, now, u); })
@@ -55,7 +58,9 @@ class CatalogObjects : public ::testing::Test {
     if (!materialized) command.location.clear();
     return server_.Create(command).value().row.id;
   }
-  TableInfo Get(const std::string& table) { return server_.state().GetTable(T(table)).value(); }
+  TableInfo Get(const std::string& table) {
+    return server_.state().catalog().GetTable(T(table)).value();
+  }
 
   Server server_;
   const TableId a_ = server_.MakeTable("a");
@@ -198,7 +203,7 @@ TEST_F(CatalogObjects, OnlyAnExternalTablesPartitionCanMoveOrChangeItsFormat) {
   const PartitionStorage storage{"/elsewhere", FileFormat::kText, {{"field.delim", ","}}};
   ASSERT_THAT(Store("e", {"p=1", storage}), IsOk());
   server_.Restart();
-  EXPECT_EQ(server_.state().StorageOf(id, "p=1"), storage);
+  EXPECT_EQ(server_.state().catalog().StorageOf(id, "p=1"), storage);
   EXPECT_TRUE(Get("e").has_partition_storage);
   EXPECT_THAT(Store("e", {"p=2", {"/elsewhere/below"}}),
               HasReason(ErrorReason::kLocationNotAllowed));

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/state/history/history.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 
@@ -38,7 +39,7 @@ class ClockCorrection : public ::testing::Test {
 
   absl::StatusOr<PastState> At(const HistoryPoint& point) {
     return server_.Do([&, txn = server_.Open()](State& state, Now now, Unit& unit) {
-      return state.FindPast(txn, T("a"), point, now, unit);
+      return state.history().FindPast(txn, T("a"), point, now, unit);
     });
   }
 
@@ -51,10 +52,10 @@ TEST_F(ClockCorrection, TimesRecoverAfterTheClockWasAhead) {
   Insert();
   server_.ShiftClock(-kClockError);
   const Timestamp fourth = Insert();
-  EXPECT_TRUE(server_.state().FutureCommitTime(server_.now()));
+  EXPECT_TRUE(server_.state().history().FutureCommitTime(server_.now()));
   Wait(10);
   server_.Restart();
-  EXPECT_FALSE(server_.state().FutureCommitTime(server_.now()));
+  EXPECT_FALSE(server_.state().history().FutureCommitTime(server_.now()));
   const Timestamp fifth = Insert();
   EXPECT_EQ(At(first).value().version, 1);
   for (const Timestamp unknown : {second, fourth})

@@ -26,7 +26,7 @@ constexpr hours kWeek(24 * 7);
 
 absl::Status FailToClean(Server& server, CompactionId id, Timestamp retry_at = {}) {
   return server.Do([&](State& s, Now now, Unit& u) {
-    return s.FinishCleaning({id, false, "permission denied", retry_at}, now, u);
+    return s.compactions().FinishCleaning({id, false, "permission denied", retry_at}, now, u);
   });
 }
 
@@ -58,7 +58,7 @@ TEST(FinishCleaning, GivesUpAfterTheLastAttempt) {  // RB-1
     EXPECT_EQ(given_up.end_time, server.now().wall);
     EXPECT_THAT(given_up.error, HasSubstr("permission denied"));
     EXPECT_THAT(given_up.error, HasSubstr("compact")) << "the way out";
-    EXPECT_THAT(server.state().ReadyToClean(server.now()), IsEmpty());
+    EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), IsEmpty());
     EXPECT_TRUE(server.Enqueue("a")->accepted) << "another compaction cleans it all";
   }
 }
@@ -72,9 +72,9 @@ TEST(FinishCleaning, OfTheFirstEntryThatGaveUpLetsTheNextOneIn) {  // CL-2, RB-1
   const CompactionRow first = server.Compact("a");
   server.Write("a", WriteOp::kInsert);
   const CompactionRow second = server.Compact("a");
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), ElementsAre(first.id));
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), ElementsAre(first.id));
   ASSERT_THAT(FailToClean(server, first.id), IsOk());
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), ElementsAre(second.id));
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), ElementsAre(second.id));
 }
 
 // The output is visible, whatever became of the cleaning: a repeat must not tell the worker to
@@ -93,7 +93,7 @@ TEST(Publish, IsRepeatedWithItsAnswerWhateverTheEntryBecame) {
       {"not to be cleaned",
        [](Server& s, CompactionId id) {
          const absl::Status set = s.Do([&](State& state, Now now, Unit& u) {
-           return state.SetProperties(T("a"), {{"NO_CLEANUP", "true"}}, {}, now, u);
+           return state.catalog().SetProperties(T("a"), {{"NO_CLEANUP", "true"}}, {}, now, u);
          });
          if (!set.ok()) return set;
          s.BeginClean(id).status().IgnoreError();
@@ -112,7 +112,7 @@ TEST(Publish, IsRepeatedWithItsAnswerWhateverTheEntryBecame) {
     ASSERT_THAT(c.end(server, row.id), IsOk());
     ASSERT_EQ(server.stored().compactions.at(row.id).state, c.state);
     EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-      return s.Publish({row.id, row.claim, row.highest_write_id}, now, u);
+      return s.compactions().Publish({row.id, row.claim, row.highest_write_id}, now, u);
     }),
                 IsOk());
   }
@@ -125,7 +125,7 @@ TEST(ReadyToClean, DoesNotWaitForAWallClockThatWasSetBack) {
   const CompactionRow row = server.Compact("a");
   Now earlier = server.now();
   earlier.wall -= hours(5);
-  EXPECT_THAT(server.state().ReadyToClean(earlier), ElementsAre(row.id));
+  EXPECT_THAT(server.state().compactions().ReadyToClean(earlier), ElementsAre(row.id));
 }
 
 // ---- NOT_INITIATED ----
@@ -135,8 +135,9 @@ CompactionId NotInitiated(Server& server, const std::string& table, const std::s
   command.table = T(table);
   command.initiator = "host-initiator";
   command.reason = why;
-  auto id =
-      server.Do([&](State& s, Now now, Unit& u) { return s.NoteNotInitiated(command, now, u); });
+  auto id = server.Do([&](State& s, Now now, Unit& u) {
+    return s.compactions().NoteNotInitiated(command, now, u);
+  });
   EXPECT_THAT(id, IsOk());
   return id.ok() ? *id : CompactionId();
 }
@@ -172,9 +173,10 @@ TEST(NotInitiated, OfATableThatIsGoneIsNoRecord) {
   Server server;
   EnqueueCompaction command;
   command.table = T("a");
-  EXPECT_THAT(
-      server.Do([&](State& s, Now now, Unit& u) { return s.NoteNotInitiated(command, now, u); }),
-      HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+    return s.compactions().NoteNotInitiated(command, now, u);
+  }),
+              HasReason(ErrorReason::kNoSuchTable));
 }
 
 TEST(NotInitiated, StayInSmallNumbers) {  // HR-1
@@ -193,7 +195,7 @@ void EndOne(Server& server, S state, CompactionType type = kMajor) {
   ASSERT_THAT(server.Enqueue("a", type), IsOk());
   if (state == S::kCancelled) {
     ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-      return s.Cancel(server.stored().compactions.rbegin()->first, now, u);
+      return s.compactions().Cancel(server.stored().compactions.rbegin()->first, now, u);
     }),
                 IsOk());
     return;
@@ -293,9 +295,9 @@ TEST(ListCompactions, ReadsNoMoreThanItIsAskedFor) {
   for (int i = 0; i < 3; ++i) EndOne(server, S::kSucceeded);
   ASSERT_THAT(server.Enqueue("b"), IsOk());
   const auto read = [&](ListCompactions command) {
-    const int64_t before = server.state().compactions_read();
-    server.state().Compactions(command);
-    return server.state().compactions_read() - before;
+    const int64_t before = server.state().compactions().compactions_read();
+    server.state().compactions().List(command);
+    return server.state().compactions().compactions_read() - before;
   };
   EXPECT_EQ(read({.states = {S::kInitiated}}), 1);
   EXPECT_EQ(read({.states = {S::kWorking}}), 0);

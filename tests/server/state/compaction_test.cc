@@ -135,10 +135,13 @@ TEST(Claim, RefusesAnOrderThatTheWorkerWouldIgnore) {
   command.type = CompactionType::kRebalance;
   command.properties = {{"skep.rebalance.order.by", column}};
   for (const bool sorts : {false, true}) {
-    ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Enqueue(command, now, u); }),
+    ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+      return s.compactions().Enqueue(command, now, u);
+    }),
                 IsOk());
-    const auto claim =
-        server.Do([&](State& s, Now now, Unit& u) { return s.Claim({"w", "", sorts}, now, u); });
+    const auto claim = server.Do([&](State& s, Now now, Unit& u) {
+      return s.compactions().Claim({"w", "", sorts}, now, u);
+    });
     EXPECT_EQ(claim.value().has_value(), sorts);
   }
   const CompactionRow refused = server.stored().compactions.at(CompactionId(1));
@@ -233,7 +236,7 @@ TEST(Publish, CommitsTheTransactionAndMovesTheEntryInOneUnit) {  // CMT-7
   EXPECT_EQ(server.StateOf(row.txn), TxnState::kCommitted);
   EXPECT_THAT(server.stored().locks, IsEmpty());
   EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-    return s.Publish({row.id, row.claim, row.highest_write_id}, now, u);
+    return s.compactions().Publish({row.id, row.claim, row.highest_write_id}, now, u);
   }),
               IsOk())
       << "a repeat";
@@ -283,7 +286,7 @@ TEST(Claims, LiveByTheirBeats) {
   for (int i = 0; i < 3; ++i) {
     server.Pass(Options().claim_lease - seconds(1));
     ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-      return s.BeatClaim({claim.row.id, claim.row.claim}, now, u);
+      return s.compactions().BeatClaim({claim.row.id, claim.row.claim}, now, u);
     }),
                 IsOk());
     server.Reap();
@@ -299,7 +302,7 @@ TEST(Claims, SurviveARestartOfTheDaemon) {
   const auto claim = *server.Claim();
   server.Restart();
   const auto view = server.Do([&](State& s, Now now, Unit& u) {
-    return s.ClaimView(claim.row.id, claim.row.claim, now, u);
+    return s.compactions().ClaimView(claim.row.id, claim.row.claim, now, u);
   });
   ASSERT_THAT(view, IsOk());
   EXPECT_EQ(view->write_ids.ids, claim.write_ids.ids);
@@ -346,7 +349,8 @@ TEST(Cancel, TakesAnInitiatedEntryOutOnly) {
   Server server;
   server.MakeTable("a");
   const auto cancel = [&](CompactionId id) {
-    return server.Do([&](State& s, Now now, Unit& u) { return s.Cancel(id, now, u); });
+    return server.Do(
+        [&](State& s, Now now, Unit& u) { return s.compactions().Cancel(id, now, u); });
   };
   const auto first = server.Enqueue("a");
   const auto row = cancel(first->id);
@@ -368,22 +372,22 @@ TEST(FinishCleaning, SucceedsOrComesBackLater) {
   server.MakeTable("a");
   server.Write("a", WriteOp::kInsert);
   const CompactionRow row = server.Compact("a");
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), ElementsAre(row.id));
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), ElementsAre(row.id));
   const Timestamp retry = server.now().wall + seconds(30);
   ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-    return s.FinishCleaning({row.id, false, "directory is busy", retry}, now, u);
+    return s.compactions().FinishCleaning({row.id, false, "directory is busy", retry}, now, u);
   }),
               IsOk());
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), IsEmpty());
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), IsEmpty());
   EXPECT_EQ(server.stored().compactions.at(row.id).clean_attempts, 1);
   EXPECT_EQ(server.stored().compactions.at(row.id).error, "directory is busy");
   server.Pass(seconds(30));
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), ElementsAre(row.id));
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), ElementsAre(row.id));
   ASSERT_THAT(server.EndClean(row.id), IsOk());
   EXPECT_EQ(server.stored().compactions.at(row.id).state, S::kSucceeded);
   EXPECT_THAT(server.EndClean(row.id), IsOk()) << "a repeat";
   EXPECT_THAT(server.BeginClean(row.id), HasReason(ErrorReason::kOperationNotAllowed));
-  EXPECT_THAT(server.state().ReadyToClean(server.now()), IsEmpty());
+  EXPECT_THAT(server.state().compactions().ReadyToClean(server.now()), IsEmpty());
 }
 
 TEST(FinishCleaning, KeepsAShortHistory) {  // HR-1
@@ -403,7 +407,7 @@ TEST(BeginClean, RefusesATableThatWantsNoCleaning) {  // CL-7
   server.Write("a", WriteOp::kInsert);
   const CompactionRow row = server.Compact("a");
   ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
-    return s.SetProperties(T("a"), {{"no_cleanup", "TRUE"}}, {}, now, u);
+    return s.catalog().SetProperties(T("a"), {{"no_cleanup", "TRUE"}}, {}, now, u);
   }),
               IsOk());
   EXPECT_THAT(server.BeginClean(row.id), HasReason(ErrorReason::kOperationNotAllowed));
@@ -419,7 +423,7 @@ TEST(ListCompactions, FilterAndPage) {
   ASSERT_TRUE(server.Claim());
   const auto ids = [&](ListCompactions command) {
     std::vector<int64_t> found;
-    for (const CompactionRow& row : server.state().Compactions(command))
+    for (const CompactionRow& row : server.state().compactions().List(command))
       found.push_back(row.id.value());
     return found;
   };

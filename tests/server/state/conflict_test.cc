@@ -283,7 +283,7 @@ TEST(Commit, NeverConflictsWithItself) {  // CON-13
   ASSERT_THAT(server.Allocate(txn, T("a")), IsOk());
   EXPECT_THAT(server.Commit(txn, {{T("a"), {{"p=1", kU}, {"p=1", kD}, {"p=1", kI}, {"p=2", kO}}}}),
               IsOk());
-  EXPECT_THAT(*server.state().Partitions(T("a"), "", 9), ElementsAre("p=1", "p=2"));
+  EXPECT_THAT(*server.state().catalog().Partitions(T("a"), "", 9), ElementsAre("p=1", "p=2"));
 }
 
 TEST(AddPartitions, TakesThePlaceOfThePlaceholder) {  // DYN-3, DYN-4
@@ -322,7 +322,7 @@ TEST(ChangedSince, NamesWhatWasWrittenAndEverythingAfterALoad) {
   server.MakeTable("b");
   const auto since = [&](CommitSeq seq) {
     std::vector<std::string> found;
-    for (const State::Changed& c : server.state().ChangedSince(seq)) {
+    for (const Catalog::Changed& c : server.state().catalog().ChangedSince(seq)) {
       found.push_back(c.table.ToString() + "/" + c.partition);
     }
     return found;
@@ -376,7 +376,7 @@ TEST(Commit, RecordsAnAnnouncedPartitionUnlessItIsTakenBack) {
     ASSERT_THAT(server.Allocate(txn, T("a")), IsOk());
     ASSERT_THAT(server.AddPartitions(txn, T("a"), {"p=1"}, kI), IsOk());
     ASSERT_THAT(server.Commit(txn, c.write_set), IsOk());
-    EXPECT_EQ(*server.state().Partitions(T("a"), "", 9), c.partitions) << c.name;
+    EXPECT_EQ(*server.state().catalog().Partitions(T("a"), "", 9), c.partitions) << c.name;
   }
 }
 

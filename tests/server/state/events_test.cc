@@ -166,8 +166,9 @@ TEST_F(EventsTest, SayWhyATransactionWasAborted) {
 TEST_F(EventsTest, TellOfTables) {
   server_.MakeTable("t");
   const auto set = [this](const Properties& set, const std::vector<std::string>& unset) {
-    return server_.Do(
-        [&](State& s, Now now, Unit& u) { return s.SetProperties(T("t"), set, unset, now, u); });
+    return server_.Do([&](State& s, Now now, Unit& u) {
+      return s.catalog().SetProperties(T("t"), set, unset, now, u);
+    });
   };
   ASSERT_THAT(set({{"a", "1"}, {"b", "2"}}, {}), IsOk());
   EXPECT_THAT(Told(), ElementsAre("properties t a=1 b=2"));

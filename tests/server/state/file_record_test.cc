@@ -2,7 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "server/state/catalog/retired_locations.h"
+#include "server/state/files/files.h"
+#include "server/state/locations/retired_locations.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 
@@ -12,7 +13,7 @@ namespace {
 class FileRecordTest : public ::testing::Test {
  protected:
   FileRecord Record(const std::string& partition) {
-    return server_.state().RecordOf(table_, partition).value();
+    return server_.state().files().RecordOf(table_, partition).value();
   }
   template <class Command>
   void Run(Command command) {
@@ -22,10 +23,10 @@ class FileRecordTest : public ::testing::Test {
     });
   }
   void Begin() {
-    Run([&](State& state, Unit& unit) { state.BeginRecording(table_, unit); });
+    Run([&](State& state, Unit& unit) { state.files().BeginRecording(table_, unit); });
   }
   void Finish(const std::set<std::string>& unseen = {}) {
-    Run([&](State& state, Unit& unit) { state.FinishRecording(table_, unseen, unit); });
+    Run([&](State& state, Unit& unit) { state.files().FinishRecording(table_, unseen, unit); });
   }
   void CommitFiles(const std::string& partition, const FileSizes& files) {
     const TxnId txn = server_.Open();
@@ -34,7 +35,7 @@ class FileRecordTest : public ::testing::Test {
                 testing::IsOk());
   }
   WriteId NextWriteId(const std::string& name) {
-    return server_.state().GetTable(T(name))->row.next_write_id;
+    return server_.state().catalog().GetTable(T(name))->row.next_write_id;
   }
 
   Server server_;
@@ -60,11 +61,11 @@ TEST_F(FileRecordTest, ACommitDuringAPassStaysUnrecorded) {
   EXPECT_EQ(Record("p=a").unrecorded, (IdSet{2, 3}));
   Finish();
   EXPECT_EQ(Record("p=a").unrecorded, IdSet{3});
-  EXPECT_TRUE(server_.state().SweepTargets().front().has_unrecorded);
+  EXPECT_TRUE(server_.state().files().SweepTargets().front().has_unrecorded);
   Begin();
   Finish();
   EXPECT_TRUE(server_.stored().unrecorded.empty());
-  EXPECT_FALSE(server_.state().SweepTargets().front().has_unrecorded);
+  EXPECT_FALSE(server_.state().files().SweepTargets().front().has_unrecorded);
 }
 
 TEST_F(FileRecordTest, AnUnseenPartitionAndAnInterruptedPassKeepTheirWriteIds) {
@@ -85,7 +86,7 @@ TEST_F(FileRecordTest, DamageStopsOnlyReadersThatDoNotCheckFiles) {
   CommitFiles("p=a", {});
   const absl::Status damage = MakeError(ErrorReason::kMalformedDirectory, "a delta is missing");
   Run([&](State& state, Unit& unit) {
-    state.UpdateRecord({.table = table_, .partition = "p=a", .damage = damage}, {}, unit);
+    state.files().UpdateRecord({.table = table_, .partition = "p=a", .damage = damage}, {}, unit);
   });
   const TxnId txn = server_.Open();
   EXPECT_EQ(server_.List(txn, T("t")).status(), damage);

@@ -60,12 +60,12 @@ struct Cost {
 // One call in a unit of its own.
 template <class F>
 Cost CostOf(Server& server, F call) {
-  const int64_t queue = server.state().compactions_read();
+  const int64_t queue = server.state().compactions().compactions_read();
   Unit unit = server.state().Begin();
   call(server.state(), server.now(), unit);
   server.Finish(unit);
   const size_t effects = unit.effects().size();
-  return {effects, server.state().compactions_read() - queue};
+  return {effects, server.state().compactions().compactions_read() - queue};
 }
 
 using Step = std::function<void(State&, Now, Unit&, TxnId)>;
@@ -80,10 +80,7 @@ const std::vector<Operation>& Operations() {
        [](State& s, Now now, Unit& u, TxnId) {
          EXPECT_THAT(s.Open({.user = "ann"}, now, u), IsOk());
        }},
-      {"heartbeat",
-       [](State& s, Now now, Unit& u, TxnId t) {
-         s.Beat({{t}, {}}, now, u);
-       }},
+      {"heartbeat", [](State& s, Now now, Unit& u, TxnId t) { s.Beat({{t}, {}}, now, u); }},
       {"lock",
        [](State& s, Now now, Unit& u, TxnId t) {
          AcquireLocks command;
@@ -110,8 +107,11 @@ const std::vector<Operation>& Operations() {
          EXPECT_TRUE(snapshot->ids.aborted.empty());
        }},
       {"what a worker asks",
-       [](State& s, Now, Unit&, TxnId) { s.Compactions({.states = {CompactionState::kWorking}}); }},
-      {"what the cleaner asks", [](State& s, Now now, Unit&, TxnId) { s.ReadyToClean(now); }},
+       [](State& s, Now, Unit&, TxnId) {
+         s.compactions().List({.states = {CompactionState::kWorking}});
+       }},
+      {"what the cleaner asks",
+       [](State& s, Now now, Unit&, TxnId) { s.compactions().ReadyToClean(now); }},
       {"reap", [](State& s, Now now, Unit& u, TxnId) { s.Reap(now, u); }},
       {"commit",
        [](State& s, Now now, Unit& u, TxnId t) {

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/state/hive/delegation_tokens.h"
+#include "server/state/hive/hive_clients.h"
 #include "storage/model/errors.h"
 #include "tests/server/state/server.h"
 
@@ -87,11 +89,11 @@ TEST(Notifications, EachCommandOfABatchHasItsOwn) {
       EXPECT_TRUE(state.Open({}, now, unit).ok());
       state.EndCommand(now, unit);
     }
-    state.CreateDatabase({.name = "brief"}, unit);
+    state.catalog().CreateDatabase({.name = "brief"}, unit);
     state.EndCommand(now, unit);
-    return state.DropDatabase("brief", unit).ok();
+    return state.catalog().DropDatabase("brief", unit).ok();
   });
-  EXPECT_EQ(server.state().notifications().last_id(), 4);
+  EXPECT_EQ(server.state().hive_clients().notifications().last_id(), 4);
 }
 
 TEST(DelegationTokens, AreNeverListedAndExpiredOnesAreRemoved) {
@@ -99,15 +101,15 @@ TEST(DelegationTokens, AreNeverListedAndExpiredOnesAreRemoved) {
   for (const char* id : {"old", "new"}) {
     server.Pass(std::chrono::hours(1));
     server.Do([&](State& state, Now now, Unit& unit) {
-      state.PutToken(
+      state.hive_clients().PutToken(
           {.id = id, .password = "secret", .expiry = now.wall + seconds(1)}, now.wall, unit);
       return true;
     });
   }
   server.Restart();
-  EXPECT_TRUE(server.state().FindToken("new", server.now().wall).has_value());
+  EXPECT_TRUE(server.state().hive_clients().FindToken("new", server.now().wall).has_value());
   EXPECT_EQ(server.stored().attachments.size(), 1U);
-  EXPECT_TRUE(server.state().AttachmentsOf(TableId(), kTokenScope, "").empty());
+  EXPECT_TRUE(server.state().catalog().AttachmentsOf(TableId(), kTokenScope, "").empty());
 }
 
 }  // namespace

@@ -151,7 +151,7 @@ TEST(BeginClean, GivesTheViewOfTheCompactionsOwnSequence) {  // R-8: never with 
   ASSERT_EQ(second.highest_write_id, WriteId(3));
   t.server.Write("a", WriteOp::kInsert);  // w4
   ASSERT_THAT(t.server.Commit(open), IsOk());
-  const auto task = t.server.state().ExplainClean(first.id, t.server.now());
+  const auto task = t.server.state().compactions().ExplainClean(first.id, t.server.now());
   ASSERT_THAT(task, IsOk());
   EXPECT_EQ(task->write_ids.ids, (ValidIds{3, {}, {3}}));
   EXPECT_EQ(task->write_ids.role, SnapshotRole::kCleaner);
@@ -165,14 +165,14 @@ TEST(Cleaning, ExplainsWithoutChangingAnything) {
   TwoTables t;
   const TxnId reader = t.server.Open();
   const CompactionRow a = t.server.Compact("a");
-  const auto task = t.server.state().ExplainClean(a.id, t.server.now());
+  const auto task = t.server.state().compactions().ExplainClean(a.id, t.server.now());
   ASSERT_THAT(task, IsOk());
   ASSERT_EQ(task->pinned_by.size(), 1u);
   EXPECT_EQ(task->pinned_by[0].txn, reader);
   EXPECT_TRUE(task->pinned_by[0].every_table);
   EXPECT_EQ(task->pinned_by[0].user, "ann");
   EXPECT_FALSE(task->pinned_by[0].ended);
-  EXPECT_EQ(t.server.state().PinsOf(a.table, t.server.now()).size(), 1u);
+  EXPECT_EQ(t.server.state().compactions().PinsOf(a.table, t.server.now()).size(), 1u);
   EXPECT_EQ(t.server.stored().tables.at(a.table).cleaned_seq, CommitSeq());
 }
 
@@ -385,10 +385,11 @@ TEST(DroppedTables, TellWhoWaitedForThem) {
   const auto waiting = server.Lock(waiter, {OnTable("a", LockKind::kSharedRead)});
   ASSERT_EQ(waiting->state, LockState::kWaiting);
   server.Notices();
-  ASSERT_THAT(
-      server.Do([&](State& s, Now now, Unit& u) { return s.Drop(dropper, T("a"), now, u); }),
-      IsOk());
-  EXPECT_THAT(server.state().GetTable(T("a")), IsOk()) << "not before the commit";
+  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+    return s.catalog().Drop(dropper, T("a"), now, u);
+  }),
+              IsOk());
+  EXPECT_THAT(server.state().catalog().GetTable(T("a")), IsOk()) << "not before the commit";
   ASSERT_THAT(server.Commit(dropper), IsOk());
   const auto notices = server.Notices();
   ASSERT_EQ(notices.size(), 1u);
@@ -403,7 +404,8 @@ TEST(DropTable, NeedsTheExclusiveLock) {
   Server server;
   server.MakeTable("a", true);
   const auto drop = [&](TxnId txn) {
-    return server.Do([&](State& s, Now now, Unit& u) { return s.Drop(txn, T("a"), now, u); });
+    return server.Do(
+        [&](State& s, Now now, Unit& u) { return s.catalog().Drop(txn, T("a"), now, u); });
   };
   const TxnId txn = server.Open();
   EXPECT_THAT(drop(txn), HasReason(ErrorReason::kOperationNotAllowed));
@@ -414,7 +416,7 @@ TEST(DropTable, NeedsTheExclusiveLock) {
   ASSERT_THAT(server.Lock(txn, {OnTable("a", LockKind::kExclusive)}), IsOk());
   EXPECT_THAT(drop(txn), IsOk());
   ASSERT_THAT(server.Abort(txn), IsOk());
-  EXPECT_THAT(server.state().GetTable(T("a")), IsOk()) << "an aborted drop drops nothing";
+  EXPECT_THAT(server.state().catalog().GetTable(T("a")), IsOk()) << "an aborted drop drops nothing";
 }
 
 TEST(DropTable, TakesEverythingOfTheTableAlong) {

@@ -67,13 +67,13 @@ TEST(CreateTable, ChoosesTheKindByItsFormat) {
   outside.external = true;
   EXPECT_EQ(server.Create(outside)->row.kind, TableKind::kExternal);
   server.Restart();
-  EXPECT_EQ(server.state().GetTable(T("b"))->row.format, FileFormat::kParquet);
+  EXPECT_EQ(server.state().catalog().GetTable(T("b"))->row.format, FileFormat::kParquet);
   std::vector<std::string> names;
-  for (const TableInfo& info : server.state().Tables("db", "db.a", 1))
+  for (const TableInfo& info : server.state().catalog().Tables("db", "db.a", 1))
     names.push_back(info.row.name.table);
   EXPECT_THAT(names, ElementsAre("b"));
-  EXPECT_EQ(server.state().Tables("", "", 10).size(), 3u);
-  EXPECT_THAT(server.state().Tables("other", "", 10), IsEmpty());
+  EXPECT_EQ(server.state().catalog().Tables("", "", 10).size(), 3u);
+  EXPECT_THAT(server.state().catalog().Tables("other", "", 10), IsEmpty());
 }
 
 TEST(CreateTable, RefusesNamesAndPlacesThatAreTaken) {
@@ -85,7 +85,7 @@ TEST(CreateTable, RefusesNamesAndPlacesThatAreTaken) {
   Server server;
   server.MakeTable("a");
   ASSERT_THAT(server.Do([](State& s, Now now, Unit& u) {
-    return s.Reserve({T("held"), "/w/held", Key(1)}, now, u);
+    return s.catalog().Reserve({T("held"), "/w/held", Key(1)}, now, u);
   }),
               IsOk());
   for (const Case& c :
@@ -104,7 +104,7 @@ TEST(CreateTable, RefusesNamesAndPlacesThatAreTaken) {
   CreateTable beside = Server::TableOf("b");
   beside.location = "/w/ab";
   EXPECT_THAT(server.Create(beside), IsOk());
-  server.state().DropReservation(T("held"));
+  server.state().catalog().DropReservation(T("held"));
   EXPECT_THAT(server.Create(Server::TableOf("held")), IsOk());
 }
 
@@ -126,11 +126,11 @@ TEST(CreateTable, RefusesWhatIsNoTable) {
 TEST(Register, TakesItsReservationAndRefusesImpossibleIds) {
   Server server;
   ASSERT_THAT(server.Do([](State& s, Now now, Unit& u) {
-    return s.Reserve({T("a"), "/w/a", Key(1)}, now, u);
+    return s.catalog().Reserve({T("a"), "/w/a", Key(1)}, now, u);
   }),
               IsOk());
   EXPECT_THAT(server.Do([](State& s, Now now, Unit& u) {
-    return s.Reserve({T("a"), "/w/b", Key(2)}, now, u);
+    return s.catalog().Reserve({T("a"), "/w/b", Key(2)}, now, u);
   }),
               HasReason(ErrorReason::kAlreadyExists));
   RegisterTable command;
@@ -151,7 +151,7 @@ TEST(Register, TakesItsReservationAndRefusesImpossibleIds) {
   EXPECT_TRUE(server.stored().partitions.contains({info->row.id, "p=1"}));
   EXPECT_EQ(server.stored().aborted_write_ids.size(), 2u);
   EXPECT_THAT(server.Do([](State& s, Now now, Unit& u) {
-    return s.Reserve({T("a"), "/w/a", Key(1, true)}, now, u);
+    return s.catalog().Reserve({T("a"), "/w/a", Key(1, true)}, now, u);
   }),
               IsOk())
       << "the repeat of what is done goes on to its answer";
@@ -182,7 +182,7 @@ TEST(Reserve, TellsARepeatThatItsFirstAttemptIsUnderWay) {  // R-25
   Server server;
   const auto reserve = [&](RequestKey key) {
     return server.Do([&](State& s, Now now, Unit& u) {
-      return s.Reserve({T("a"), "/w/a", key}, now, u);
+      return s.catalog().Reserve({T("a"), "/w/a", key}, now, u);
     });
   };
   ASSERT_THAT(reserve(Key(1)), IsOk());
@@ -191,7 +191,7 @@ TEST(Reserve, TellsARepeatThatItsFirstAttemptIsUnderWay) {  // R-25
   EXPECT_THAT(reserve(Key(2)), HasReason(ErrorReason::kAlreadyExists));
   CreateTable create = Server::TableOf("a");
   create.request = Key(1);
-  server.state().DropReservation(T("a"));
+  server.state().catalog().DropReservation(T("a"));
   ASSERT_THAT(server.Create(create), IsOk());
   EXPECT_THAT(reserve(Key(1, true)), HasReason(ErrorReason::kRequestIdReused))
       << "the creation's record answers, not a registration's";
@@ -202,13 +202,13 @@ TEST(SetProperties, SetsAndUnsets) {
   server.MakeTable("a");
   const auto set = [&](Properties properties, std::vector<std::string> unset) {
     return server.Do([&](State& s, Now now, Unit& u) {
-      return s.SetProperties(T("a"), properties, unset, now, u);
+      return s.catalog().SetProperties(T("a"), properties, unset, now, u);
     });
   };
   ASSERT_THAT(set({{"x", "1"}, {"y", "2"}}, {}), IsOk());
   ASSERT_THAT(set({{"y", "3"}}, {"x"}), IsOk());
   server.Restart();
-  EXPECT_EQ(server.state().GetTable(T("a"))->row.properties, (Properties{{"y", "3"}}));
+  EXPECT_EQ(server.state().catalog().GetTable(T("a"))->row.properties, (Properties{{"y", "3"}}));
   const CommitSeq before = server.stored().counters.seq;
   ASSERT_THAT(set({{"y", "3"}}, {}), IsOk());
   EXPECT_EQ(server.stored().counters.seq, before) << "no change, no unit";
@@ -244,7 +244,8 @@ TEST(Requests, AnswerARepeatWithWhatTheyMade) {
     enqueue.table = T("a");
     enqueue.request = Key(4);
     const auto put = [&] {
-      return server.Do([&](State& s, Now now, Unit& u) { return s.Enqueue(enqueue, now, u); });
+      return server.Do(
+          [&](State& s, Now now, Unit& u) { return s.compactions().Enqueue(enqueue, now, u); });
     };
     const auto enqueued = put();
     if (restart) server.Restart();
@@ -289,7 +290,9 @@ TEST(Requests, ThatAreRepeatedAndUnknownMakeNothing) {
   EnqueueCompaction enqueue;
   enqueue.table = T("a");
   enqueue.request = Key(3, true);
-  EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) { return s.Enqueue(enqueue, now, u); }),
+  EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+    return s.compactions().Enqueue(enqueue, now, u);
+  }),
               HasReason(ErrorReason::kRequestIdExpired));
   EXPECT_THAT(server.stored().txns, IsEmpty());
   EXPECT_EQ(server.stored().tables.size(), 1u);

@@ -223,7 +223,7 @@ TEST_F(ReplicationTest, SeedsOneTableWithoutAbortedIds) {  // WID-11, WID-12
   const auto adopted = Adopt("t", 41);
   ASSERT_THAT(adopted, IsOk());
   EXPECT_THAT(adopted->compactions, IsEmpty());
-  EXPECT_EQ(server_.state().GetTable(T("t"))->row.next_write_id, WriteId(42));
+  EXPECT_EQ(server_.state().catalog().GetTable(T("t"))->row.next_write_id, WriteId(42));
   EXPECT_THAT(Adopt("none", 1), HasReason(ErrorReason::kNoSuchTable));
   server_.MakeTable("u");
   EXPECT_THAT(Adopt("u", int64_t{1} << 62 | 1), HasReason(ErrorReason::kInvalidRequest));

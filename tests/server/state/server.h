@@ -12,6 +12,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/state/catalog/catalog.h"
+#include "server/state/compaction/compactions.h"
 #include "server/state/state.h"
 #include "storage/base/text.h"
 #include "storage/meta/check_store.h"
@@ -142,14 +144,15 @@ class Server {
     });
   }
   absl::StatusOr<TableInfo> GetTable(const TableName& table, TxnId txn) {
-    return Do([&](State& s, Now now, Unit& u) { return s.GetTable(table, txn, now, u); });
+    return Do([&](State& s, Now now, Unit& u) { return s.catalog().GetTable(table, txn, now, u); });
   }
   absl::StatusOr<std::vector<std::string>> Partitions(const TableName& table,
                                                       TxnId txn,
                                                       const std::string& after = "",
                                                       int64_t limit = 10) {
-    return Do(
-        [&](State& s, Now now, Unit& u) { return s.Partitions(table, txn, after, limit, now, u); });
+    return Do([&](State& s, Now now, Unit& u) {
+      return s.catalog().Partitions(table, txn, after, limit, now, u);
+    });
   }
   absl::StatusOr<WriteIdSnapshot> List(TxnId txn, const TableName& table) {
     auto lists = Lists(txn, {table});
@@ -190,7 +193,7 @@ class Server {
     return command;
   }
   absl::StatusOr<TableInfo> Create(const CreateTable& command) {
-    return Do([&](State& s, Now now, Unit& u) { return s.Create(command, now, u); });
+    return Do([&](State& s, Now now, Unit& u) { return s.catalog().Create(command, now, u); });
   }
   TableId MakeTable(const std::string& name, bool partitioned = false) {
     auto info = Create(TableOf(name, partitioned));
@@ -198,7 +201,7 @@ class Server {
     return info.ok() ? info->row.id : TableId();
   }
   absl::StatusOr<TableInfo> Register(const RegisterTable& command) {
-    return Do([&](State& s, Now now, Unit& u) { return s.Register(command, now, u); });
+    return Do([&](State& s, Now now, Unit& u) { return s.catalog().Register(command, now, u); });
   }
   // Locks, drops and commits.
   absl::Status DropTable(const std::string& name) {
@@ -206,7 +209,7 @@ class Server {
     auto lock = Lock(txn, {{{"db", name, ""}, LockKind::kExclusive, std::nullopt, false}});
     if (!lock.ok()) return lock.status();
     absl::Status drop =
-        Do([&](State& s, Now now, Unit& u) { return s.Drop(txn, T(name), now, u); });
+        Do([&](State& s, Now now, Unit& u) { return s.catalog().Drop(txn, T(name), now, u); });
     if (!drop.ok()) return drop;
     return Commit(txn).status();
   }
@@ -227,27 +230,30 @@ class Server {
     command.table = T(table);
     command.type = type;
     command.partition = partition;
-    return Do([&](State& s, Now now, Unit& u) { return s.Enqueue(command, now, u); });
+    return Do([&](State& s, Now now, Unit& u) { return s.compactions().Enqueue(command, now, u); });
   }
   // Claims, and then looks: two units, as the worker does.
   std::optional<ClaimedCompaction> Claim(const std::string& worker = "w1") {
-    auto claim = Do([&](State& s, Now now, Unit& u) { return s.Claim({worker}, now, u); });
+    auto claim =
+        Do([&](State& s, Now now, Unit& u) { return s.compactions().Claim({worker}, now, u); });
     EXPECT_TRUE(claim.ok()) << claim.status().ToString();
     if (!claim.ok() || !*claim) return std::nullopt;
     const CompactionRow row = (*claim)->row;
-    auto view =
-        Do([&](State& s, Now now, Unit& u) { return s.ClaimView(row.id, row.claim, now, u); });
+    auto view = Do([&](State& s, Now now, Unit& u) {
+      return s.compactions().ClaimView(row.id, row.claim, now, u);
+    });
     EXPECT_TRUE(view.ok()) << view.status().ToString();
     return view.ok() ? std::optional(*view) : std::nullopt;
   }
   absl::Status PublishClaim(const ClaimedCompaction& claim) {
     return Do([&](State& s, Now now, Unit& u) {
-      return s.Publish({claim.row.id, claim.row.claim, claim.row.highest_write_id}, now, u);
+      return s.compactions().Publish(
+          {claim.row.id, claim.row.claim, claim.row.highest_write_id}, now, u);
     });
   }
   absl::Status FinishClaim(const ClaimedCompaction& claim, CompactionState state) {
     return Do([&](State& s, Now now, Unit& u) {
-      return s.Finish({claim.row.id, claim.row.claim, state, "because"}, now, u);
+      return s.compactions().Finish({claim.row.id, claim.row.claim, state, "because"}, now, u);
     });
   }
   // Enqueues, claims and publishes; returns the entry.
@@ -260,11 +266,11 @@ class Server {
     return stored_.compactions.at(claim->row.id);
   }
   absl::StatusOr<CleanTask> BeginClean(CompactionId id) {
-    return Do([&](State& s, Now now, Unit& u) { return s.BeginClean(id, now, u); });
+    return Do([&](State& s, Now now, Unit& u) { return s.compactions().BeginClean(id, now, u); });
   }
   absl::Status EndClean(CompactionId id) {
     return Do([&](State& s, Now now, Unit& u) {
-      return s.FinishCleaning({id, true, "", {}}, now, u);
+      return s.compactions().FinishCleaning({id, true, "", {}}, now, u);
     });
   }
   std::vector<LockNotice> Notices() { return state_->TakeNotices(); }

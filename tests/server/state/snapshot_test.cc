@@ -361,7 +361,8 @@ TEST(Partitions, AreThoseOfTheSnapshotAndTheOwn) {  // R-7
     EXPECT_THAT(*server.Partitions(T("a"), reader), ElementsAre("p=0", "p=1", "p=2"));
     EXPECT_THAT(*server.Partitions(T("a"), writer), ElementsAre("p=1", "p=2"));
     EXPECT_THAT(*server.Partitions(T("a"), reader, "p=0", 1), ElementsAre("p=1"));
-    EXPECT_THAT(*server.state().Partitions(T("a"), "", 10), ElementsAre("p=1", "p=2", "p=3"));
+    EXPECT_THAT(*server.state().catalog().Partitions(T("a"), "", 10),
+                ElementsAre("p=1", "p=2", "p=3"));
   }
   const TxnId early = reader;
   ASSERT_THAT(server.Abort(early), IsOk());
@@ -382,7 +383,7 @@ TEST(Partitions, ThatNobodyWroteToAreNotThere) {
                 IsOk());
     EXPECT_THAT(server.AddPartitions(txn, T("a"), {"p=2"}, WriteOp::kInsert), IsOk());
     EXPECT_THAT(server.Commit(txn, std::move(writes)), IsOk());
-    return *server.state().Partitions(T("a"), "", 10);
+    return *server.state().catalog().Partitions(T("a"), "", 10);
   };
   EXPECT_THAT(commit(true, {{T("a"), {}}}), ElementsAre()) << "an update that met no row";
   EXPECT_THAT(commit(true, {{T("a"), {{"p=3", WriteOp::kDelete}}}}), ElementsAre());

@@ -89,7 +89,7 @@ TEST_F(StoredText, OfRandomTablesLocksAndCompactionsLoadsUnchanged) {
     table.schema.partition_columns = {{"p", HiveType(), Text()}};
     table.properties = {{Text(), Text()}};
     table.partitions = {"p=" + Text()};
-    const absl::Status status = state.Register(table, now, unit).status();
+    const absl::Status status = state.catalog().Register(table, now, unit).status();
     if (!status.ok()) {
       EXPECT_THAT(status, testing::HasReason(ErrorReason::kInvalidRequest));
       continue;
@@ -104,12 +104,13 @@ TEST_F(StoredText, OfRandomTablesLocksAndCompactionsLoadsUnchanged) {
     compaction.table = table.name;
     compaction.partition = table.partitions[0];
     compaction.reason = Text();
-    ASSERT_THAT(state.Enqueue(compaction, now, unit), testing::IsOk());
-    SKEP_ASSERT_OK_AND_ASSIGN(const auto claim, state.Claim({"w" + Text()}, now, unit));
+    ASSERT_THAT(state.compactions().Enqueue(compaction, now, unit), testing::IsOk());
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto claim,
+                              state.compactions().Claim({"w" + Text()}, now, unit));
     ASSERT_TRUE(claim.has_value());
     const FinishCompaction failure{
         claim->row.id, claim->row.claim, CompactionState::kFailed, Text() + "\xc3"};
-    ASSERT_THAT(state.Finish(failure, now, unit), testing::IsOk());
+    ASSERT_THAT(state.compactions().Finish(failure, now, unit), testing::IsOk());
   }
   EXPECT_GT(accepted, kTables / 3);
   EXPECT_LT(accepted, kTables);
@@ -130,7 +131,7 @@ TEST_F(StoredText, OfTypesThatOnlyOrcAllowsLoads) {
                             .field_names = {"", "a`b", "`", "a`:b"}}}};
   Server server;
   Unit unit = server.state().Begin();
-  ASSERT_THAT(server.state().Create(table, server.now(), unit), testing::IsOk());
+  ASSERT_THAT(server.state().catalog().Create(table, server.now(), unit), testing::IsOk());
   server.Finish(unit);
   ExpectLoads(unit.effects());
 }

@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include "server/state/catalog/views.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 
@@ -31,7 +32,7 @@ class TableChangesTest : public ::testing::Test {
   }
   absl::StatusOr<TableChanges> Ask(std::vector<WriteIdSnapshot> built_from, TxnId txn = TxnId()) {
     return server_.Do([&](State& s, Now now, Unit& u) {
-      return s.TableChangesSince({std::move(built_from), txn}, now, u);
+      return s.views().TableChangesSince({std::move(built_from), txn}, now, u);
     });
   }
   TableChange Change(const WriteIdSnapshot& built_from, TxnId txn = TxnId()) {

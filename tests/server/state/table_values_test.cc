@@ -51,7 +51,7 @@ TEST(TableValues, APropertyThatSkepKnowsHasAValueThatItTakes) {
   server.MakeTable("ok");
   const auto set = [&server](Properties properties, std::vector<std::string> unset = {}) {
     return server.Do([&](State& s, Now now, Unit& u) {
-      return s.SetProperties(T("ok"), properties, unset, now, u);
+      return s.catalog().SetProperties(T("ok"), properties, unset, now, u);
     });
   };
   EXPECT_THAT(set({{"orc.compress", "FOO"}}), refused);

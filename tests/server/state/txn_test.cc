@@ -252,7 +252,8 @@ TEST(Leases, ThatAreOverAbortAtAnyOperation) {
       {"partitions", [](Server& s, TxnId t) { return s.AddPartitions(t, T("a"), {}); }},
       {"drop",
        [](Server& s, TxnId t) {
-         return s.Do([&](State& st, Now now, Unit& u) { return st.Drop(t, T("a"), now, u); });
+         return s.Do(
+             [&](State& st, Now now, Unit& u) { return st.catalog().Drop(t, T("a"), now, u); });
        }},
   };
   for (const auto& [name, operation] : operations) {

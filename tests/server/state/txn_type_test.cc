@@ -43,8 +43,9 @@ TEST(TxnTypes, MayDoWhatTheirTypeSays) {  // TYP-1 … TYP-8
     EXPECT_EQ(server.state().GetTxn(opened->first, server.now())->open->type, c.type);
     EXPECT_EQ(server.Allocate(opened->first, T("t")).ok(), c.allocates);
     ASSERT_THAT(server.Lock(opened->first, {OnTable("t", LockKind::kExclWrite)}), IsOk());
-    const absl::Status drop = server.Do(
-        [&](State& s, Now now, Unit& u) { return s.Drop(opened->first, T("t"), now, u); });
+    const absl::Status drop = server.Do([&](State& s, Now now, Unit& u) {
+      return s.catalog().Drop(opened->first, T("t"), now, u);
+    });
     EXPECT_EQ(drop.ok(), c.drops_under_excl_write) << drop.ToString();
     EXPECT_THAT(server.Commit(opened->first), IsOk());
   }
@@ -63,11 +64,12 @@ TEST(TxnTypes, OfASoftDeleteLetReadersGoOn) {  // TYP-6, ISO-6
   const auto lock = server.Lock(dropper, {OnTable("t", LockKind::kExclWrite)});
   ASSERT_THAT(lock, IsOk());
   EXPECT_EQ(lock->state, LockState::kAcquired) << "waits for no reader";
-  ASSERT_THAT(
-      server.Do([&](State& s, Now now, Unit& u) { return s.Drop(dropper, T("t"), now, u); }),
-      IsOk());
+  ASSERT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+    return s.catalog().Drop(dropper, T("t"), now, u);
+  }),
+              IsOk());
   ASSERT_THAT(server.Commit(dropper), IsOk());
-  EXPECT_THAT(server.state().GetTable(T("t")), HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.state().catalog().GetTable(T("t")), HasReason(ErrorReason::kNoSuchTable));
   EXPECT_THAT(server.Create(Server::TableOf("t")), HasReason(ErrorReason::kLocationNotAllowed))
       << "R-12: the place stays while the reader may list it";
   EXPECT_THAT(server.Commit(inserter), HasReason(ErrorReason::kWriteConflict)) << "R-5";

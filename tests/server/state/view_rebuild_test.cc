@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include "server/state/catalog/views.h"
 #include "tests/server/state/server.h"
 #include "tests/testing/status_matchers.h"
 
@@ -27,14 +28,15 @@ class ViewRebuild : public ::testing::Test {
     return opened->first;
   }
   absl::StatusOr<ViewLockAnswer> TryLock(TxnId txn, const TableName& view = kView) {
-    return server_.Do([&](State& s, Now now, Unit& u) { return s.LockView({txn, view}, now, u); });
+    return server_.Do(
+        [&](State& s, Now now, Unit& u) { return s.views().LockView({txn, view}, now, u); });
   }
   LockState Lock(TxnId txn, const TableName& view = kView) {
     const auto answer = TryLock(txn, view);
     EXPECT_THAT(answer, IsOk());
     return answer.ok() ? answer->state : LockState::kAborted;
   }
-  size_t Held(ListLocks query = {}) { return server_.state().ViewLocks(query).size(); }
+  size_t Held(ListLocks query = {}) { return server_.state().views().ViewLocks(query).size(); }
 
   Server server_;
 };

@@ -22,7 +22,8 @@ CreateTable Orders() {
 
 TEST(View, ShowsTheNewestPublishedUnitAndPinsNothing) {
   Server server;
-  auto info = server.Do([](State& s, Now now, Unit& u) { return s.Create(Orders(), now, u); });
+  auto info =
+      server.Do([](State& s, Now now, Unit& u) { return s.catalog().Create(Orders(), now, u); });
   ASSERT_THAT(info, IsOk());
   auto opened = server.Do([](State& s, Now now, Unit& u) { return s.Open({}, now, u); });
   ASSERT_THAT(opened, IsOk());
@@ -33,7 +34,7 @@ TEST(View, ShowsTheNewestPublishedUnitAndPinsNothing) {
               IsOk());
   const TableId id = info->row.id;
 
-  auto open = server.state().View(id);
+  auto open = server.state().catalog().View(id);
   ASSERT_THAT(open, IsOk());
   EXPECT_EQ(open->table.name, T("orders"));
   EXPECT_EQ(open->write_ids.ids.high, 1);
@@ -43,20 +44,21 @@ TEST(View, ShowsTheNewestPublishedUnitAndPinsNothing) {
 
   Unit unit = server.state().Begin();
   ASSERT_THAT(server.state().Commit({txn, {}}, {}, unit), IsOk());
-  EXPECT_THAT(server.state().View(id)->write_ids.ids.open, ElementsAre(1)) << "not published yet";
+  EXPECT_THAT(server.state().catalog().View(id)->write_ids.ids.open, ElementsAre(1))
+      << "not published yet";
   server.Finish(unit);
-  EXPECT_TRUE(server.state().View(id)->write_ids.ids.open.empty());
+  EXPECT_TRUE(server.state().catalog().View(id)->write_ids.ids.open.empty());
 }
 
 TEST(View, KnowsNoTableThatIsNotPublished) {
   Server server;
-  EXPECT_THAT(server.state().View(TableId(7)), HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.state().catalog().View(TableId(7)), HasReason(ErrorReason::kNoSuchTable));
   Unit unit = server.state().Begin();
-  auto info = server.state().Create(Orders(), {}, unit);
+  auto info = server.state().catalog().Create(Orders(), {}, unit);
   ASSERT_THAT(info, IsOk());
-  EXPECT_THAT(server.state().View(info->row.id), HasReason(ErrorReason::kNoSuchTable));
+  EXPECT_THAT(server.state().catalog().View(info->row.id), HasReason(ErrorReason::kNoSuchTable));
   server.Finish(unit);
-  EXPECT_THAT(server.state().View(info->row.id), IsOk());
+  EXPECT_THAT(server.state().catalog().View(info->row.id), IsOk());
 }
 
 }  // namespace

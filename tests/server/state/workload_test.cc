@@ -225,16 +225,16 @@ class Workload {
         command.adopted_txn_bound =
             TxnId(Below(3) == 0 ? server_.stored().counters.next_txn.value() + 3 : 0);
         command.request = AnyRequest();
-        (void)s().Register(command, now(), unit);
+        (void)s().catalog().Register(command, now(), unit);
         return;
       }
       case 1:
-        (void)s().SetProperties(name, {{"k", std::to_string(Below(3))}}, {}, now(), unit);
+        (void)s().catalog().SetProperties(name, {{"k", std::to_string(Below(3))}}, {}, now(), unit);
         return;
       case 2: {
         auto with_request = create;
         with_request.request = AnyRequest();
-        (void)s().Create(with_request, now(), unit);
+        (void)s().catalog().Create(with_request, now(), unit);
         return;
       }
       case 3: {  // everything a drop needs, if nobody is in the way
@@ -246,7 +246,7 @@ class Workload {
         lock.components = {OnTable(name.table, LockKind::kExclusive)};
         lock.wait = false;
         const auto answer = s().Lock(lock, now(), unit);
-        if (answer.ok() && s().Drop(opened->first, name, now(), unit).ok())
+        if (answer.ok() && s().catalog().Drop(opened->first, name, now(), unit).ok())
           CommitOf(opened->first, {}, unit);
         return;
       }
@@ -262,11 +262,11 @@ class Workload {
         command.partition = AnyPartition(table);
         command.type = Below(2) ? CompactionType::kMajor : CompactionType::kMinor;
         command.request = AnyRequest();
-        (void)s().Enqueue(command, now(), unit);
+        (void)s().compactions().Enqueue(command, now(), unit);
         return;
       }
       case 1:
-        (void)s().Claim({"w"}, now(), unit);
+        (void)s().compactions().Claim({"w"}, now(), unit);
         return;
       default: {
         std::vector<CompactionRow> some;
@@ -275,29 +275,29 @@ class Workload {
         }
         if (some.empty()) return;
         const CompactionRow row = Pick(some);
-        (void)s().ClaimView(row.id, row.claim, now(), unit);
+        (void)s().compactions().ClaimView(row.id, row.claim, now(), unit);
         if (Below(3) == 0) {
           const CompactionState end[] = {
               CompactionState::kFailed, CompactionState::kRefused, CompactionState::kInitiated};
-          (void)s().Finish({row.id, row.claim, end[Below(3)], "x"}, now(), unit);
+          (void)s().compactions().Finish({row.id, row.claim, end[Below(3)], "x"}, now(), unit);
         } else {
-          (void)s().Publish({row.id, row.claim, row.highest_write_id}, now(), unit);
+          (void)s().compactions().Publish({row.id, row.claim, row.highest_write_id}, now(), unit);
         }
-        if (Below(6) == 0) (void)s().Cancel(row.id, now(), unit);
+        if (Below(6) == 0) (void)s().compactions().Cancel(row.id, now(), unit);
         return;
       }
     }
   }
   void Clean(Unit& unit) {
-    ready_ += std::ssize(s().ReadyToClean(now()));
-    for (CompactionId id : s().ReadyToClean(now())) {
-      auto task = s().BeginClean(id, now(), unit);
+    ready_ += std::ssize(s().compactions().ReadyToClean(now()));
+    for (CompactionId id : s().compactions().ReadyToClean(now())) {
+      auto task = s().compactions().BeginClean(id, now(), unit);
       if (task.ok() && Below(3) > 0) {  // those that pin everything would leave nothing to clean
         for (const Pin& pin : task->pinned_by) {
           if (pin.every_table) (void)s().AbortOne(pin.txn, AbortCause::kUser, now(), unit);
           if (pin.ended) server_.Pass(kLease);
         }
-        task = s().BeginClean(id, now(), unit);
+        task = s().compactions().BeginClean(id, now(), unit);
       }
       if (!task.ok() || !task->pinned_by.empty()) continue;
       // Nobody who may still list the inputs: every open transaction with an older snapshot that
@@ -311,7 +311,8 @@ class Workload {
             << "transaction " << txn << " still reads table " << table;
       }
       ++cleans_;
-      (void)s().FinishCleaning({id, Below(4) > 0, "", now().wall + seconds(30)}, now(), unit);
+      (void)s().compactions().FinishCleaning(
+          {id, Below(4) > 0, "", now().wall + seconds(30)}, now(), unit);
     }
   }
   void Time(Unit& unit) {
@@ -332,7 +333,7 @@ class Workload {
       TableWrites writes{T(table), {}};
       const int count = Below(3);
       for (int i = 0; i < count; ++i) writes.writes.push_back({AnyPartition(T(table)), AnyOp()});
-      if (server_.state().GetTable(T(table)).ok()) set.push_back(writes);
+      if (server_.state().catalog().GetTable(T(table)).ok()) set.push_back(writes);
     }
     CommitOf(txn, set, unit);
   }

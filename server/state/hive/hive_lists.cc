@@ -8,7 +8,8 @@
 
 namespace skep::state {
 
-absl::StatusOr<WriteIdSnapshot> State::WriteIdsUnder(TableId table, const ValidIds& txns) const {
+absl::StatusOr<WriteIdSnapshot> HiveClients::WriteIdsUnder(TableId table,
+                                                           const ValidIds& txns) const {
   const Impl& s = *impl_;
   const TableRow& row = *s.registry.Find(table);
   // The reply waits for the open unit, so the list includes it.
@@ -39,14 +40,14 @@ absl::StatusOr<WriteIdSnapshot> State::WriteIdsUnder(TableId table, const ValidI
   return list;
 }
 
-TxnId State::WriterOf(TableId table, WriteId id) const {
+TxnId HiveClients::WriterOf(TableId table, WriteId id) const {
   for (const WriteIdRow& open : impl_->write_ids.OpenOf(table)) {
     if (open.write_id == id) return open.txn;
   }
   return {};
 }
 
-bool State::IsOutdated(TxnId txn) const {
+bool HiveClients::IsOutdated(TxnId txn) const {
   const OpenTxn* const open = impl_->txns.Find(txn);
   if (open == nullptr) return false;
   const std::set<Write> writes = CompleteWriteSet({}, open->components.Rows(txn), {});

@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "server/state/files/files.h"
 #include "server/state/state.h"
+#include "server/state/trash/space_commands.h"
 #include "storage/model/file_record.h"
 #include "storage/model/history/encoding.h"
 

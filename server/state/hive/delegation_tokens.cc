@@ -1,11 +1,11 @@
-#include "server/state/delegation_tokens.h"
+#include "server/state/hive/delegation_tokens.h"
 
 #include "server/state/impl.h"
 #include "storage/model/packed_fields.h"
 
 namespace skep::state {
 
-std::optional<DelegationToken> State::FindToken(const std::string& id, Timestamp now) const {
+std::optional<DelegationToken> HiveClients::FindToken(const std::string& id, Timestamp now) const {
   PackedReader reader(impl_->attachments.Find(TableId(), kTokenScope, id));
   const auto time = [&] { return Timestamp(std::chrono::milliseconds(reader.Number())); };
   DelegationToken token{
@@ -17,7 +17,7 @@ std::optional<DelegationToken> State::FindToken(const std::string& id, Timestamp
   return token;
 }
 
-void State::PutToken(const DelegationToken& token, Timestamp now, Unit& unit) {
+void HiveClients::PutToken(const DelegationToken& token, Timestamp now, Unit& unit) {
   if (now >= impl_->next_token_purge) {
     impl_->next_token_purge = now + std::chrono::minutes(15);
     for (const Attachment& one : impl_->attachments.WithPrefix(TableId(), kTokenScope, "")) {
@@ -32,7 +32,7 @@ void State::PutToken(const DelegationToken& token, Timestamp now, Unit& unit) {
   impl_->attachments.Apply(kTokenScope, {{"", token.id, value}}, unit);
 }
 
-void State::EraseToken(const std::string& id, Unit& unit) {
+void HiveClients::EraseToken(const std::string& id, Unit& unit) {
   impl_->attachments.Apply(kTokenScope, {{"", id, ""}}, unit);
 }
 

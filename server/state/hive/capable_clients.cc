@@ -15,11 +15,11 @@ constexpr size_t kMaxCapableClients = 1'000;
 
 }  // namespace
 
-bool State::IsCapableClient(const std::string& client) const {
+bool HiveClients::IsCapableClient(const std::string& client) const {
   return !impl_->attachments.Find(TableId(), "", kCapableClientKey + client).empty();
 }
 
-void State::NoteCapableClient(const std::string& client, Unit& unit) {
+void HiveClients::NoteCapableClient(const std::string& client, Unit& unit) {
   AttachmentMap& attachments = impl_->attachments;
   attachments.Apply(TableId(), {{"", kCapableClientKey + client, unit.seq().ToString()}}, unit);
   const Attachments all = attachments.WithPrefix(TableId(), "", kCapableClientKey);

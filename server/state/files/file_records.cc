@@ -1,4 +1,4 @@
-#include "server/state/catalog/file_records.h"
+#include "server/state/files/file_records.h"
 
 #include <algorithm>
 #include <utility>

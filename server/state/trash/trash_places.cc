@@ -79,7 +79,7 @@ void State::Impl::ForgetTrashIn(const std::string& directory, Unit& unit) {
   attachments.Apply(TableId(), {{"", std::string(kTrashInsideKey) + directory, ""}}, unit);
 }
 
-std::vector<TrashPlace> State::TrashPlaces() const {
+std::vector<TrashPlace> Trash::TrashPlaces() const {
   const Impl& s = *impl_;
   std::vector<TrashPlace> places;
   for (const std::string_view prefix : {kTrashInsideKey, kTrashBesideKey}) {
@@ -108,7 +108,7 @@ std::vector<TrashPlace> State::TrashPlaces() const {
   return places;
 }
 
-void State::ForgetTrashPlace(const TrashPlace& place, Unit& unit) {
+void Trash::ForgetTrashPlace(const TrashPlace& place, Unit& unit) {
   const Attachment stored = EncodeTrashPlace(place);
   if (impl_->attachments.Find(TableId(), "", stored.key) == stored.value)
     impl_->attachments.Apply(TableId(), {{"", stored.key, ""}}, unit);

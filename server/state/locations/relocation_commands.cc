@@ -81,7 +81,7 @@ int64_t PlanVersion(const State::Impl& s, const RelocationPlan& plan) {
 
 }  // namespace
 
-absl::StatusOr<RelocationPlan> State::PlanRelocation(const RelocateTable& command) const {
+absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& command) const {
   const Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(command.name);
   if (table == nullptr) return NoSuchTable(command.name);
@@ -106,14 +106,14 @@ absl::StatusOr<RelocationPlan> State::PlanRelocation(const RelocateTable& comman
                          "another table uses " + from +
                              "; drop all but one of them, move that, and create the others again");
     }
-    SKEP_RETURN_IF_ERROR(CheckFree({}, to));
+    SKEP_RETURN_IF_ERROR(impl_->parts.catalog.CheckFree({}, to));
     plan.directories.push_back({from, to});
   }
   plan.version = PlanVersion(s, plan);
   return plan;
 }
 
-absl::StatusOr<bool> State::Relocate(const RelocateTable& command, Now now, Unit& unit) {
+absl::StatusOr<bool> Locations::Relocate(const RelocateTable& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   SKEP_RETURN_IF_ERROR(s.Use(command.txn, now, unit).status());
   if (!s.HoldsTable(command.txn, LockId(), command.name, LockKind::kExclusive)) {

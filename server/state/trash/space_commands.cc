@@ -1,6 +1,6 @@
 // The sizes of tables, and what is given up when their trash is deleted early.
 
-#include "server/state/history/space_commands.h"
+#include "server/state/trash/space_commands.h"
 
 #include <string>
 #include <vector>
@@ -49,7 +49,7 @@ std::optional<StoredTable> DescribeDropped(const State::Impl& s, const DroppedTa
 
 }  // namespace
 
-std::optional<StoredTable> State::FindStoredTable(TableId id) const {
+std::optional<StoredTable> Trash::FindStoredTable(TableId id) const {
   const Impl& s = *impl_;
   for (const auto* tables : {&s.registry.trashed(), &s.registry.dropped()}) {
     if (const auto row = tables->find(id); row != tables->end())
@@ -68,7 +68,7 @@ std::optional<StoredTable> State::FindStoredTable(TableId id) const {
                      .obstacle = WhyTrashMustStay(s, *table)};
 }
 
-std::vector<StoredTable> State::StoredTables() const {
+std::vector<StoredTable> Trash::StoredTables() const {
   std::vector<StoredTable> tables;
   const auto add = [&](TableId id) {
     if (std::optional<StoredTable> table = FindStoredTable(id)) tables.push_back(*std::move(table));
@@ -79,7 +79,7 @@ std::vector<StoredTable> State::StoredTables() const {
   return tables;
 }
 
-VersionRange State::VersionsEndedBy(TableId table, Timestamp time, Now now) const {
+VersionRange Trash::VersionsEndedBy(TableId table, Timestamp time, Now now) const {
   const Impl& s = *impl_;
   const TableRow* const row = s.registry.Find(table);
   if (row == nullptr) return {};
@@ -88,7 +88,7 @@ VersionRange State::VersionsEndedBy(TableId table, Timestamp time, Now now) cons
   return {s.history.VersionAt(table, oldest), s.history.VersionAt(table, time) - 1};
 }
 
-bool State::GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now now, Unit& unit) {
+bool Trash::GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now now, Unit& unit) {
   Impl& s = *impl_;
   const std::optional<StoredTable> current = FindStoredTable(table.id);
   if (!current || current->directory != table.directory ||
@@ -110,11 +110,11 @@ bool State::GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now 
   return true;
 }
 
-std::optional<int64_t> State::TrashLimit() const {
+std::optional<int64_t> Trash::TrashLimit() const {
   return ParseInt64(impl_->attachments.Find(TableId(), "", kTrashLimitKey));
 }
 
-void State::SetTrashLimit(std::optional<int64_t> bytes, Unit& unit) {
+void Trash::SetTrashLimit(std::optional<int64_t> bytes, Unit& unit) {
   impl_->attachments.Apply(
       TableId(), {{"", kTrashLimitKey, bytes ? std::to_string(*bytes) : ""}}, unit);
 }

@@ -26,12 +26,14 @@ void State::Impl::NoteUpgradeTime(Timestamp time, Unit& unit) {
   if (!UpgradeTime()) attachments.SetTime(kUpgradeTimeKey, time, unit);
 }
 
-std::vector<std::string> State::HoldDeletionsAfterUpgrade(bool restored, Now now, Unit& unit) {
+std::vector<std::string> Trash::HoldDeletionsAfterUpgrade(bool restored, Now now, Unit& unit) {
   Impl& s = *impl_;
   std::vector<std::string> notes;
   const bool is_new = s.next_table == TableId(1);
   const bool has_kept_history = !restored && !s.history.rows().empty();  // a restore adds some
-  if (is_new || has_kept_history || s.UpgradeTime() || !RootMarkers().empty()) return notes;
+  if (is_new || has_kept_history || s.UpgradeTime() ||
+      !impl_->parts.locations.RootMarkers().empty())
+    return notes;
   s.NoteUpgradeTime(now.wall, unit);
   const auto was_in_effect = [](const std::string& key) {
     return key != kPartitionRetentionProperty;

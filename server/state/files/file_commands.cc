@@ -29,7 +29,7 @@ FileChecksums FormerChecksums(const State::Impl& s, const RecordUpdate& update) 
 
 }  // namespace
 
-absl::StatusOr<FileRecord> State::RecordOf(TableId table, const std::string& partition) const {
+absl::StatusOr<FileRecord> Files::RecordOf(TableId table, const std::string& partition) const {
   const Registry& registry = impl_->registry;
   const TableRow* row = registry.Find(table);
   if (row == nullptr) row = registry.RowOfDropped(table);
@@ -39,7 +39,7 @@ absl::StatusOr<FileRecord> State::RecordOf(TableId table, const std::string& par
                    {{"table", table.ToString()}});
 }
 
-std::vector<std::string> State::StoredPartitions(TableId table) const {
+std::vector<std::string> Files::StoredPartitions(TableId table) const {
   const TableRow* row = impl_->registry.Find(table);
   if (row == nullptr) return {};
   if (row->schema.partition_columns.empty()) return {""};
@@ -48,7 +48,7 @@ std::vector<std::string> State::StoredPartitions(TableId table) const {
   return names;
 }
 
-void State::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
+void Files::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
   Impl& s = *impl_;
   if (s.registry.Find(update.table) == nullptr) return;
   if (!update.partition.empty() && !s.registry.HasPartition(update.table, update.partition)) return;
@@ -73,17 +73,17 @@ void State::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
   }
 }
 
-std::vector<DuePartition> State::DuePartitions(TableId table, const ScrubCutoff& cutoff) const {
+std::vector<DuePartition> Files::DuePartitions(TableId table, const ScrubCutoff& cutoff) const {
   return impl_->files.DuePartitions(table, cutoff);
 }
 
-std::vector<FileRow> State::DueFiles(TableId table,
+std::vector<FileRow> Files::DueFiles(TableId table,
                                      const std::string& partition,
                                      const ScrubCutoff& cutoff) const {
   return impl_->files.DueFiles(table, partition, cutoff);
 }
 
-bool State::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
+bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
   Impl& s = *impl_;
   FileRow row = check.before;
   const RecordedFile* const known = s.files.Find(row);
@@ -106,11 +106,11 @@ bool State::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
   return true;
 }
 
-CommitSeq State::LastRowChange(TableId table) const {
+CommitSeq Files::LastRowChange(TableId table) const {
   return impl_->row_changes.Of(table).rows_changed_seq;
 }
 
-void State::BeginRecording(TableId table, Unit& unit) {
+void Files::BeginRecording(TableId table, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* row = s.registry.Find(table);
   if (row == nullptr) return;
@@ -121,7 +121,7 @@ void State::BeginRecording(TableId table, Unit& unit) {
   s.files.BeginRecording(table);
 }
 
-void State::FinishRecording(TableId table, std::set<std::string> unseen, Unit& unit) {
+void Files::FinishRecording(TableId table, std::set<std::string> unseen, Unit& unit) {
   Impl& s = *impl_;
   if (s.registry.Find(table) == nullptr) return;
   std::erase_if(unseen, [&](const std::string& partition) {
@@ -130,7 +130,7 @@ void State::FinishRecording(TableId table, std::set<std::string> unseen, Unit& u
   s.files.FinishRecording(table, unseen, unit);
 }
 
-std::set<std::string> State::DamagedPartitions(TableId table) const {
+std::set<std::string> Files::DamagedPartitions(TableId table) const {
   std::set<std::string> names;
   const auto& damaged = impl_->damaged;
   for (auto it = damaged.lower_bound({table, ""}); it != damaged.end(); ++it) {

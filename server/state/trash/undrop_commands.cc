@@ -53,7 +53,7 @@ absl::Status NothingToUndrop(const TableName& name) {
 
 }  // namespace
 
-absl::StatusOr<UndropProgress> State::Undrop(const TableName& name,
+absl::StatusOr<UndropProgress> Trash::Undrop(const TableName& name,
                                              TableId begun,
                                              Now now,
                                              Unit& unit) {
@@ -84,7 +84,7 @@ absl::StatusOr<UndropProgress> State::Undrop(const TableName& name,
   return UndropProgress{row.id};
 }
 
-void State::FinishUndrop(TableId table, const absl::Status& outcome, Unit& unit) {
+void Trash::FinishUndrop(TableId table, const absl::Status& outcome, Unit& unit) {
   Impl& s = *impl_;
   if (s.registry.Dropped(table) == nullptr) return;
   DroppedTableRow dropped = *s.registry.Dropped(table);

@@ -1,4 +1,4 @@
-#include "server/state/catalog/retired_locations.h"
+#include "server/state/locations/retired_locations.h"
 
 #include <algorithm>
 #include <utility>

@@ -35,14 +35,15 @@ std::vector<RootMarker> StoredRootMarkers(const StoredState& stored) {
   return markers;
 }
 
-std::vector<RootMarker> State::RootMarkers() const {
+std::vector<RootMarker> Locations::RootMarkers() const {
   std::vector<RootMarker> markers;
-  for (const Attachment& one : AttachmentsOf(TableId(), "", std::string(kMarkerKey)))
+  for (const Attachment& one :
+       impl_->parts.catalog.AttachmentsOf(TableId(), "", std::string(kMarkerKey)))
     markers.push_back(ParseMarker(one.key, one.value));
   return markers;
 }
 
-void State::SetRoot(const RootMarker& marker, const absl::Status& problem, Unit& unit) {
+void Locations::SetRoot(const RootMarker& marker, const absl::Status& problem, Unit& unit) {
   const std::string value =
       marker.id.empty() ? "" : fmt::format("{}.{}", marker.id, marker.generation);
   impl_->attachments.Apply(TableId(), {{"", std::string(kMarkerKey) + marker.root, value}}, unit);
@@ -59,7 +60,7 @@ absl::Status State::Impl::CheckRootOf(const std::string& location) const {
   return absl::OkStatus();
 }
 
-std::vector<std::string> State::DirectoriesIn(const std::string& root, size_t limit) const {
+std::vector<std::string> Locations::DirectoriesIn(const std::string& root, size_t limit) const {
   const Registry& registry = impl_->registry;
   std::vector<std::string> directories;
   for (const auto& [name, id] : registry.names()) {
@@ -76,12 +77,12 @@ std::vector<std::string> State::DirectoriesIn(const std::string& root, size_t li
   return directories;
 }
 
-WorkStamp State::Stamp() const {
+WorkStamp Locations::Stamp() const {
   const Impl& s = *impl_;
   return {s.published, s.next_table, s.txns.next().value() - s.txns.open_count()};
 }
 
-bool State::MayHaveWritten(const std::string& root, const WorkStamp& since) const {
+bool Locations::MayHaveWritten(const std::string& root, const WorkStamp& since) const {
   const Impl& s = *impl_;
   const WorkStamp now = Stamp();
   if (now.next_table != since.next_table) return true;
@@ -93,7 +94,7 @@ bool State::MayHaveWritten(const std::string& root, const WorkStamp& since) cons
   });
 }
 
-std::vector<TableName> State::TablesOutside(const std::vector<std::string>& roots) const {
+std::vector<TableName> Locations::TablesOutside(const std::vector<std::string>& roots) const {
   std::vector<TableName> outside;
   for (const auto& [name, id] : impl_->registry.names()) {
     const TableRow& table = *impl_->registry.Find(id);

@@ -99,7 +99,7 @@ bool State::Impl::HasExpired(const DroppedTableRow& row, Timestamp now) const {
   return row.rests_in_trash() && row.trash_time <= now - retention;
 }
 
-std::vector<PurgeTarget> State::PurgeTargets(Timestamp now) const {
+std::vector<PurgeTarget> Trash::PurgeTargets(Timestamp now) const {
   const Impl& s = *impl_;
   const CommitSeq oldest = s.live.OldestOr(s.published);
   std::vector<PurgeTarget> targets;
@@ -132,7 +132,7 @@ std::vector<PurgeTarget> State::PurgeTargets(Timestamp now) const {
   return targets;
 }
 
-std::optional<DroppedContents> State::ContentsToVerify(const PurgeTarget& target,
+std::optional<DroppedContents> Trash::ContentsToVerify(const PurgeTarget& target,
                                                        const WorkStamp& start) const {
   if (!target.partition.empty()) return std::nullopt;
   const TableRow& row = *impl_->registry.RowOfDropped(target.table);
@@ -144,7 +144,7 @@ std::optional<DroppedContents> State::ContentsToVerify(const PurgeTarget& target
       row.next_write_id, impl_->write_ids.AbortedOf(row.id), impl_->files.AllOf(row)};
 }
 
-std::set<std::string> State::BatchesOfDroppedTables() const {
+std::set<std::string> Trash::BatchesOfDroppedTables() const {
   std::set<std::string> batches;
   for (const auto* tables : {&impl_->registry.trashed(), &impl_->registry.dropped()}) {
     for (const auto& [id, row] : *tables) {
@@ -155,7 +155,7 @@ std::set<std::string> State::BatchesOfDroppedTables() const {
   return batches;
 }
 
-int64_t State::PendingPurges() const {
+int64_t Trash::PendingPurges() const {
   const Registry& registry = impl_->registry;
   int64_t count = std::ranges::count_if(registry.dropped(),
                                         [](const auto& entry) { return entry.second.purge; });
@@ -164,7 +164,7 @@ int64_t State::PendingPurges() const {
   return count;
 }
 
-void State::FinishPurge(const PurgeTarget& target, Unit& unit) {
+void Trash::FinishPurge(const PurgeTarget& target, Unit& unit) {
   Registry& registry = impl_->registry;
   if (target.partition.empty()) return FinishTablePurge(*impl_, target, unit);
   if (registry.Find(target.table) == nullptr) return;

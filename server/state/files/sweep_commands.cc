@@ -8,7 +8,7 @@
 
 namespace skep::state {
 
-std::vector<SweepTarget> State::SweepTargets() const {
+std::vector<SweepTarget> Files::SweepTargets() const {
   const Impl& s = *impl_;
   std::vector<SweepTarget> targets;
   for (const auto& [name, id] : s.registry.names()) {
@@ -30,7 +30,7 @@ std::vector<SweepTarget> State::SweepTargets() const {
   return targets;
 }
 
-void State::SuspendTable(TableId table, const absl::Status& why) {
+void Files::SuspendTable(TableId table, const absl::Status& why) {
   Impl& s = *impl_;
   if (why.ok()) {
     s.suspended.erase(table);
@@ -41,7 +41,7 @@ void State::SuspendTable(TableId table, const absl::Status& why) {
   if (is_new) it->second.highest_txn = TxnId(s.txns.next().value() - 1);
 }
 
-absl::Status State::CheckNotSuspended(TableId table) const {
+absl::Status Files::CheckNotSuspended(TableId table) const {
   return impl_->CheckNotSuspended(table);
 }
 
@@ -58,11 +58,11 @@ absl::Status State::Impl::CheckNotSuspended(TableId table) const {
   return it == suspended.end() ? absl::OkStatus() : it->second.why;
 }
 
-void State::ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit) {
+void Files::ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit) {
   if (impl_->registry.Find(table) != nullptr) impl_->write_ids.ForgetAborted(table, ids, unit);
 }
 
-void State::UnlistAbortedTxns(Unit& unit) {
+void Files::UnlistAbortedTxns(Unit& unit) {
   // Seal stores the counters of every batch that has an effect; this one changes nothing else.
   if (impl_->txns.UnlistAborted(unit.seq())) unit.Add(ForgetResolved{CommitSeq(0)});
 }

@@ -12,29 +12,29 @@
 
 namespace skep::state {
 
-bool State::AwaitsDroppedTable(const std::string& location) const {
+bool Locations::AwaitsDroppedTable(const std::string& location) const {
   return std::ranges::any_of(impl_->registry.dropped(), [&](const auto& entry) {
     return IsInside(location, entry.second.location);
   });
 }
 
-int State::UsersOf(const std::string& directory) const {
+int Locations::UsersOf(const std::string& directory) const {
   return impl_->registry.UsersOf(directory);
 }
 
-WriteId State::FirstWriteIdAt(const std::string& location) const {
+WriteId Locations::FirstWriteIdAt(const std::string& location) const {
   return impl_->retired.FirstWriteIdAt(location);
 }
 
-bool State::IsRetired(const std::string& location) const {
+bool Locations::IsRetired(const std::string& location) const {
   return impl_->retired.Contains(location);
 }
 
-IdSet State::AbortedWriteIdsAt(const std::string& location) const {
+IdSet Locations::AbortedWriteIdsAt(const std::string& location) const {
   return impl_->retired.AbortedAt(location);
 }
 
-absl::Status State::BeginMove(TableId table, const std::string& target, Unit& unit) {
+absl::Status Locations::BeginMove(TableId table, const std::string& target, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const found = s.registry.Find(table);
   if (found == nullptr) return absl::NotFoundError("the table was dropped");
@@ -43,14 +43,14 @@ absl::Status State::BeginMove(TableId table, const std::string& target, Unit& un
     return TableMayNot(found->name, "move", "it has NO_CLEANUP=true");
   if (s.registry.UsersOf(found->location, table) > 0)
     return TableMayNot(found->name, "move", "other tables or partitions use its directory");
-  SKEP_RETURN_IF_ERROR(CheckFree({}, target));
+  SKEP_RETURN_IF_ERROR(impl_->parts.catalog.CheckFree({}, target));
   TableRow row = *found;
   row.moving_to = target;
   s.registry.Relocate(std::move(row), unit);
   return absl::OkStatus();
 }
 
-void State::FinishMove(TableId table, bool moved, Unit& unit) {
+void Locations::FinishMove(TableId table, bool moved, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const found = s.registry.Find(table);
   if (found == nullptr || found->moving_to.empty()) return;
@@ -70,7 +70,7 @@ void State::FinishMove(TableId table, bool moved, Unit& unit) {
   s.registry.Relocate(std::move(row), unit);
 }
 
-std::vector<TableRow> State::MovingTables() const {
+std::vector<TableRow> Locations::MovingTables() const {
   std::vector<TableRow> moving;
   for (const auto& [name, id] : impl_->registry.names()) {
     const TableRow& row = *impl_->registry.Find(id);

@@ -1,7 +1,7 @@
 // What the health checks ask of the state. The cost follows the number of tables, not of
 // partitions.
 
-#include "server/state/catalog/table_concerns.h"
+#include "server/state/files/table_concerns.h"
 
 #include <algorithm>
 
@@ -61,7 +61,7 @@ void AddLeftoverConcerns(const State::Impl& s,
 
 }  // namespace
 
-std::vector<TableConcern> State::TableConcerns() const {
+std::vector<TableConcern> Files::TableConcerns() const {
   const Impl& s = *impl_;
   std::vector<TableConcern> concerns;
   for (const auto& [name, id] : s.registry.names()) {
@@ -74,7 +74,7 @@ std::vector<TableConcern> State::TableConcerns() const {
   return concerns;
 }
 
-void State::NoteLeftovers(TableId table, const std::string& partition, bool has_files) {
+void Files::NoteLeftovers(TableId table, const std::string& partition, bool has_files) {
   // The record follows the cleaner, which leaves only the empty base in it.
   const bool is_cleaned = impl_->files.FilesOf(table, partition).size() == 1;
   if (has_files && is_cleaned) {
@@ -84,7 +84,7 @@ void State::NoteLeftovers(TableId table, const std::string& partition, bool has_
   }
 }
 
-std::vector<TableName> State::SuspendedTables() const {
+std::vector<TableName> Files::SuspendedTables() const {
   std::vector<TableName> names;
   for (const auto& [id, suspension] : impl_->suspended) {
     const TableRow* const table = impl_->registry.Find(id);
@@ -96,7 +96,7 @@ std::vector<TableName> State::SuspendedTables() const {
   return names;
 }
 
-std::vector<CompactionRow> State::StandingFailures(size_t limit) const {
+std::vector<CompactionRow> Compactions::StandingFailures(size_t limit) const {
   const CompactionQueue& queue = impl_->queue;
   std::vector<CompactionRow> failures;
   for (const CompactionState failed : {CompactionState::kFailed, CompactionState::kNotInitiated}) {
