@@ -1,7 +1,5 @@
 #include "server/state/catalog/attachment_map.h"
 
-#include "storage/base/text.h"
-
 namespace skep::state {
 
 std::string_view AttachmentMap::Find(TableId table,
@@ -63,16 +61,6 @@ void AttachmentMap::EraseWithPrefix(TableId table, std::string_view prefix, Unit
 
 void AttachmentMap::ForgetTable(TableId table) {
   values_.erase(values_.lower_bound({table, "", ""}), values_.lower_bound({table.Next(), "", ""}));
-}
-
-std::optional<Timestamp> AttachmentMap::FindTime(const std::string& key) const {
-  const std::optional<int64_t> millis = ParseInt64(Find(TableId(), "", key));
-  if (!millis) return std::nullopt;
-  return Timestamp(std::chrono::milliseconds(*millis));
-}
-
-void AttachmentMap::SetTime(const std::string& key, std::optional<Timestamp> time, Unit& unit) {
-  Apply(TableId(), {{"", key, time ? std::to_string(time->time_since_epoch().count()) : ""}}, unit);
 }
 
 }  // namespace skep::state

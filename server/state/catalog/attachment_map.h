@@ -1,12 +1,15 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "server/state/catalog/before_change.h"
 #include "server/state/state.h"
+#include "server/state/stored_values.h"
 
 namespace skep::state {
 
@@ -27,9 +30,32 @@ class AttachmentMap {
   // Has no effects, because EraseTable covers these rows.
   void ForgetTable(TableId table);
 
-  // For an attachment of the server whose value is a time in milliseconds.
-  std::optional<Timestamp> FindTime(const std::string& key) const;
-  void SetTime(const std::string& key, std::optional<Timestamp> time, Unit& unit);
+  // The server's own values.
+  template <class Value>
+  std::optional<Value> Get(StoredKey<Value> key, const std::string& name = "") const {
+    const std::string_view text = Find(TableId(), "", std::string(key.prefix) + name);
+    std::optional<Value> value;
+    if (!text.empty()) DecodeStored(text, value.emplace());
+    return value;
+  }
+  // Those whose names begin with `start`, by the rest of their names.
+  template <class Value>
+  std::map<std::string, Value> GetAll(StoredKey<Value> key, const std::string& start = "") const {
+    const std::string prefix = std::string(key.prefix) + start;
+    std::map<std::string, Value> values;
+    for (const Attachment& one : WithPrefix(TableId(), "", prefix))
+      DecodeStored(one.value, values[one.key.substr(prefix.size())]);
+    return values;
+  }
+  // An unset value is erased.
+  template <class Value>
+  void Set(StoredKey<Value> key,
+           const std::string& name,
+           const std::optional<std::type_identity_t<Value>>& value,
+           Unit& unit) {
+    Apply(
+        TableId(), {{"", std::string(key.prefix) + name, value ? EncodeStored(*value) : ""}}, unit);
+  }
 
   void Load(const StoredState& stored) { values_ = stored.attachments; }
   void Store(StoredState& out) const { out.attachments = values_; }

@@ -16,25 +16,15 @@ namespace {
 // started may be waiting for NTP, and then the stored times are right.
 constexpr std::chrono::minutes kClockPatience{10};
 
-// An attachment of the server: changes with this time were really made at some earlier one.
-std::string ClockCorrectionKey(Timestamp time) {
-  return fmt::format("skep.clock.{}", time.time_since_epoch().count());
-}
-
-// Two more, with a time as their value. The first is the latest time that was moved back, until the
-// clock reaches it. No state before the second is known by its time.
-constexpr char kClockLeadKey[] = "skep.clock.lead";
-constexpr char kClockTrustedKey[] = "skep.clock.trusted";
-
 // A clock that was put right passes through the times that were moved back. One that leaps over
 // them was behind, so those times were true, and the changes are now dated too early.
 void WatchForLeap(State::Impl& s, Timestamp now, Unit& unit) {
-  if (s.attachments.FindTime(kClockTrustedKey) > now + kClockPatience)
-    s.attachments.SetTime(kClockTrustedKey, now, unit);
-  const std::optional<Timestamp> lead = s.attachments.FindTime(kClockLeadKey);
+  if (s.attachments.Get(kClockTrustedKey) > now + kClockPatience)
+    s.attachments.Set(kClockTrustedKey, "", now, unit);
+  const std::optional<Timestamp> lead = s.attachments.Get(kClockLeadKey);
   if (!lead || now < *lead - kClockPatience / 2) return;
-  s.attachments.SetTime(kClockLeadKey, std::nullopt, unit);
-  if (now >= *lead) s.attachments.SetTime(kClockTrustedKey, now, unit);
+  s.attachments.Set(kClockLeadKey, "", std::nullopt, unit);
+  if (now >= *lead) s.attachments.Set(kClockTrustedKey, "", now, unit);
 }
 
 }  // namespace
@@ -50,17 +40,17 @@ void History::CorrectCommitTimes(Now now, Unit& unit) {
   if (!FutureCommitTime(now)) return s.clock_behind_since.reset();
   if (!s.clock_behind_since) s.clock_behind_since = now.mono;
   if (now.mono < *s.clock_behind_since + kClockPatience) return;
-  s.attachments.SetTime(kClockLeadKey, s.history.earliest_next(), unit);
+  s.attachments.Set(kClockLeadKey, "", s.history.earliest_next(), unit);
   const Timestamp time = s.history.PullBack(now.wall, unit.effects());
-  s.attachments.Apply(TableId(), {{"", ClockCorrectionKey(time), "true"}}, unit);
+  s.attachments.Set(kClockCorrectionKey, EncodeStored(time), Present(), unit);
   s.clock_behind_since.reset();
 }
 
 absl::Status State::Impl::CheckTimeIsKnown(const TableRow& table, Timestamp time) const {
-  Timestamp next = attachments.FindTime(kClockTrustedKey).value_or(time);
+  Timestamp next = attachments.Get(kClockTrustedKey).value_or(time);
   if (time >= next) {
     next = history.NextChange(table.id, time);
-    if (attachments.Find(TableId(), "", ClockCorrectionKey(next)).empty()) return absl::OkStatus();
+    if (!attachments.Get(kClockCorrectionKey, EncodeStored(next))) return absl::OkStatus();
   }
   return MakeError(ErrorReason::kNotEnoughHistory,
                    fmt::format("{} has no known state at {}, because the server's clock was wrong; "

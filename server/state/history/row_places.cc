@@ -20,8 +20,6 @@
 namespace skep::state {
 namespace {
 
-// An entry is an attachment of the server. Its value has the first and the last write batch that
-// made it.
 struct RowPlaceEntry {
   RowPlace kind;
   std::string place;
@@ -29,22 +27,14 @@ struct RowPlaceEntry {
   int64_t last_seq = 0;
 };
 
-std::string RowPlacePrefix(const std::string& name) { return "skep.rows." + name + " "; }
-
-std::string RowPlaceKey(const TableName& name, RowPlace kind, const std::string& place) {
-  return fmt::format("{}{} {}", RowPlacePrefix(name.ToString()), static_cast<char>(kind), place);
+std::string RowPlaceName(const TableName& name, RowPlace kind, const std::string& place) {
+  return fmt::format("{} {} {}", name.ToString(), static_cast<char>(kind), place);
 }
 
 std::vector<RowPlaceEntry> RowPlacesOf(const State::Impl& s, const std::string& name) {
-  const std::string prefix = RowPlacePrefix(name);
   std::vector<RowPlaceEntry> entries;
-  for (const Attachment& one : s.attachments.WithPrefix(TableId(), "", prefix)) {
-    const std::vector<std::string_view> seqs = SplitText(one.value, ' ');
-    entries.push_back({static_cast<RowPlace>(one.key[prefix.size()]),
-                       one.key.substr(prefix.size() + 2),
-                       ParseInt64(seqs.front()).value_or(0),
-                       ParseInt64(seqs.back()).value_or(0)});
-  }
+  for (const auto& [rest, noted] : s.attachments.GetAll(kRowPlaceKey, name + " "))
+    entries.push_back({static_cast<RowPlace>(rest[0]), rest.substr(2), noted.first, noted.last});
   return entries;
 }
 
@@ -258,11 +248,10 @@ class CopyFinder {
 
 void NoteRowPlace(
     State::Impl& s, const TableName& name, RowPlace kind, const std::string& place, Unit& unit) {
-  const std::string key = RowPlaceKey(name, kind, place);
-  const std::string_view known = s.attachments.Find(TableId(), "", key);
+  const std::string entry = RowPlaceName(name, kind, place);
+  const std::optional<NotedBetween> known = s.attachments.Get(kRowPlaceKey, entry);
   const int64_t seq = unit.seq().value();
-  const int64_t first = ParseInt64(known.substr(0, known.find(' '))).value_or(seq);
-  s.attachments.Apply(TableId(), {{"", key, fmt::format("{} {}", first, seq)}}, unit);
+  s.attachments.Set(kRowPlaceKey, entry, NotedBetween{known ? known->first : seq, seq}, unit);
 }
 
 void NoteRename(State::Impl& s, const TableName& from, const TableName& to, Unit& unit) {
@@ -290,8 +279,8 @@ void NoteDrop(State::Impl& s, const TableRow& table, Unit& unit) {
 }
 
 void NotePurge(State::Impl& s, const DroppedTableRow& table, Unit& unit) {
-  s.attachments.Apply(
-      TableId(), {{"", RowPlaceKey(table.name, RowPlace::kDirectory, table.location), ""}}, unit);
+  const std::string entry = RowPlaceName(table.name, RowPlace::kDirectory, table.location);
+  s.attachments.Set(kRowPlaceKey, entry, std::nullopt, unit);
 }
 
 LeftCopies History::CopiesOf(const TableRow& table) const {

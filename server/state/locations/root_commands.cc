@@ -4,49 +4,34 @@
 #include <string>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "server/state/impl.h"
-#include "storage/base/text.h"
 
 namespace skep::state {
-namespace {
-
-// A marker is an attachment without an owner. Its key is this and the root, its value
-// "ID.GENERATION".
-constexpr std::string_view kMarkerKey = "skep.root:";
-
-RootMarker ParseMarker(const std::string& key, const std::string& value) {
-  const size_t dot = value.find('.');
-  return {.root = key.substr(kMarkerKey.size()),
-          .id = value.substr(0, dot),
-          .generation = ParseInt64(value.substr(dot + 1)).value_or(0)};
-}
-
-}  // namespace
 
 std::vector<RootMarker> StoredRootMarkers(const StoredState& stored) {
   std::vector<RootMarker> markers;
   for (const auto& [owner, value] : stored.attachments) {
     const auto& [table, scope, key] = owner;
     if (!table.is_none() || !scope.empty()) break;
-    if (key.starts_with(kMarkerKey)) markers.push_back(ParseMarker(key, value));
+    if (!key.starts_with(kRootMarkerKey.prefix)) continue;
+    MarkerValue marker;
+    DecodeStored(value, marker);
+    markers.push_back({key.substr(kRootMarkerKey.prefix.size()), marker.id, marker.generation});
   }
   return markers;
 }
 
 std::vector<RootMarker> Locations::RootMarkers() const {
   std::vector<RootMarker> markers;
-  for (const Attachment& one :
-       impl_->parts.catalog.AttachmentsOf(TableId(), "", std::string(kMarkerKey)))
-    markers.push_back(ParseMarker(one.key, one.value));
+  for (const auto& [root, marker] : impl_->attachments.GetAll(kRootMarkerKey))
+    markers.push_back({root, marker.id, marker.generation});
   return markers;
 }
 
 void Locations::SetRoot(const RootMarker& marker, const absl::Status& problem, Unit& unit) {
-  const std::string value =
-      marker.id.empty() ? "" : fmt::format("{}.{}", marker.id, marker.generation);
-  impl_->attachments.Apply(TableId(), {{"", std::string(kMarkerKey) + marker.root, value}}, unit);
+  std::optional<MarkerValue> value;
+  if (!marker.id.empty()) value = {marker.id, marker.generation};
+  impl_->attachments.Set(kRootMarkerKey, marker.root, value, unit);
   // Without a marker, the next start could take the store for one of release 0.3.0.
   if (marker.id.empty()) impl_->NoteUpgradeTime({}, unit);
   impl_->root_problems.erase(marker.root);

@@ -345,15 +345,11 @@ absl::Status Replicas::CommitReplicas(TxnId id,
 }
 
 std::map<int64_t, TxnId> Replicas::NoteReplication(int64_t run, Unit& unit) {
-  const std::string prefix = "skep.run.";
-  Impl& s = *impl_;
-  const TxnId last(s.txns.next().value() - 1);
-  s.attachments.Apply(TableId(), {{"", prefix + std::to_string(run), last.ToString()}}, unit);
+  State::Impl& s = *impl_;
+  s.attachments.Set(kReplicationRunKey, std::to_string(run), s.txns.next().value() - 1, unit);
   std::map<int64_t, TxnId> runs;
-  for (const Attachment& one : s.attachments.WithPrefix(TableId(), "", prefix)) {
-    runs.emplace(ParseInt64(one.key.substr(prefix.size())).value_or(0),
-                 TxnId(ParseInt64(one.value).value_or(0)));
-  }
+  for (const auto& [name, last] : s.attachments.GetAll(kReplicationRunKey))
+    runs.emplace(ParseInt64(name).value_or(0), TxnId(last));
   return runs;
 }
 

@@ -13,14 +13,14 @@
 namespace skep::state {
 namespace {
 
-std::string ReplicaRoundKey(uint64_t store, const TableName& name) {
-  return fmt::format("skep.round.{:016x}.{}.{}", store, name.database, name.table);
+std::string ReplicaRoundName(uint64_t store, const TableName& name) {
+  return fmt::format("{:016x}.{}.{}", store, name.database, name.table);
 }
 
 }  // namespace
 
 void Replicas::NoteReplicaRound(uint64_t store, const TableName& name, Timestamp time, Unit& unit) {
-  impl_->attachments.SetTime(ReplicaRoundKey(store, name), time, unit);
+  impl_->attachments.Set(kReplicaRoundKey, ReplicaRoundName(store, name), time, unit);
 }
 
 std::vector<ReplicaLag> Replicas::ReplicaLags(Timestamp now) const {
@@ -30,9 +30,9 @@ std::vector<ReplicaLag> Replicas::ReplicaLags(Timestamp now) const {
     const TableRow& table = *s.registry.Find(id);
     const std::optional<ReplicaSource> source = SourceOfReplica(table);
     if (!source || !IsTransactional(table.kind)) continue;
-    const std::optional<Timestamp> round =
-        std::max(s.attachments.FindTime(ReplicaRoundKey(source->store, name)),
-                 s.attachments.FindTime(ReplicaRoundKey(source->store, {name.database, ""})));
+    const std::optional<Timestamp> round = std::max(
+        s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(source->store, name)),
+        s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(source->store, {name.database, ""})));
     // Release 0.4.0 notes no rounds, which leaves the time of the last change.
     const Timestamp current =
         round ? *round : s.history.OldestTime(id, Timestamp::max(), table.create_time);

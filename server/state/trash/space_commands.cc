@@ -12,8 +12,6 @@
 namespace skep::state {
 namespace {
 
-constexpr char kTrashLimitKey[] = "skep.trash.limit";  // an attachment of the server, in bytes
-
 std::string WhyTrashMustStay(const State::Impl& s, const TableRow& table) {
   if (ForbidsCleanup(table.properties)) return "it has NO_CLEANUP=true; unset that";
   if (!s.CheckNotDamaged(table.id).ok())
@@ -110,13 +108,10 @@ bool Trash::GiveUpTrash(const StoredTable& table, Timestamp replaced_until, Now 
   return true;
 }
 
-std::optional<int64_t> Trash::TrashLimit() const {
-  return ParseInt64(impl_->attachments.Find(TableId(), "", kTrashLimitKey));
-}
+std::optional<int64_t> Trash::TrashLimit() const { return impl_->attachments.Get(kTrashLimitKey); }
 
 void Trash::SetTrashLimit(std::optional<int64_t> bytes, Unit& unit) {
-  impl_->attachments.Apply(
-      TableId(), {{"", kTrashLimitKey, bytes ? std::to_string(*bytes) : ""}}, unit);
+  impl_->attachments.Set(kTrashLimitKey, "", bytes, unit);
 }
 
 }  // namespace skep::state

@@ -5,44 +5,13 @@
 #include <string_view>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
 #include "server/state/table_check.h"
-#include "storage/base/text.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::state {
-namespace {
-
-// Each place is an attachment of the server. Its key is one of these and the directory.
-constexpr std::string_view kTrashInsideKey = "skep.trash.inside.";
-constexpr std::string_view kTrashBesideKey = "skep.trash.beside.";
-
-Attachment EncodeTrashPlace(const TrashPlace& place) {
-  const bool is_beside = place.kind == TrashPlace::Kind::kBeside;
-  return {"",
-          std::string(is_beside ? kTrashBesideKey : kTrashInsideKey) + place.directory,
-          fmt::format("{} {}{}",
-                      place.seq.value(),
-                      place.left_at.time_since_epoch().count(),
-                      place.kind == TrashPlace::Kind::kHeld ? " held" : "")};
-}
-
-TrashPlace DecodeTrashPlace(std::string_view prefix, const Attachment& stored) {
-  std::vector<std::string_view> words = SplitText(stored.value, ' ');
-  words.resize(3);
-  using Kind = TrashPlace::Kind;
-  const Kind inside = words[2].empty() ? Kind::kInside : Kind::kHeld;
-  return {prefix == kTrashBesideKey ? Kind::kBeside : inside,
-          stored.key.substr(prefix.size()),
-          Timestamp(std::chrono::milliseconds(ParseInt64(words[1]).value_or(0))),
-          CommitSeq(ParseInt64(words[0]).value_or(0))};
-}
-
-}  // namespace
 
 void State::Impl::LeaveTrashOf(const TableRow& table, Now now, Unit& unit) {
   if (!IsTransactional(table.kind)) {
@@ -54,11 +23,7 @@ void State::Impl::LeaveTrashOf(const TableRow& table, Now now, Unit& unit) {
   const auto suspension = suspended.find(table.id);
   const bool is_held = ForbidsCleanup(table.properties) || !CheckNotDamaged(table.id).ok() ||
                        (suspension != suspended.end() && !ProgressOf(suspension->second.why));
-  const TrashPlace place{is_held ? TrashPlace::Kind::kHeld : TrashPlace::Kind::kInside,
-                         table.location,
-                         now.wall,
-                         unit.seq()};
-  attachments.Apply(TableId(), {EncodeTrashPlace(place)}, unit);
+  attachments.Set(kTrashInsideKey, table.location, LeftTrash{unit.seq(), now.wall, is_held}, unit);
 }
 
 void State::Impl::LeaveTrashBeside(const TableRow& table,
@@ -71,21 +36,21 @@ void State::Impl::LeaveTrashBeside(const TableRow& table,
         *this, table.name, RowPlace::kExternal, is_inside ? table.location : directory, unit);
   }
   if (!OwnsFiles(table)) return;
-  attachments.Apply(
-      TableId(), {EncodeTrashPlace({.directory = directory, .seq = unit.seq()})}, unit);
+  attachments.Set(kTrashBesideKey, directory, LeftTrash{unit.seq()}, unit);
 }
 
 void State::Impl::ForgetTrashIn(const std::string& directory, Unit& unit) {
-  attachments.Apply(TableId(), {{"", std::string(kTrashInsideKey) + directory, ""}}, unit);
+  attachments.Set(kTrashInsideKey, directory, std::nullopt, unit);
 }
 
 std::vector<TrashPlace> Trash::TrashPlaces() const {
   const Impl& s = *impl_;
   std::vector<TrashPlace> places;
-  for (const std::string_view prefix : {kTrashInsideKey, kTrashBesideKey}) {
-    for (const Attachment& one : s.attachments.WithPrefix(TableId(), "", std::string(prefix)))
-      places.push_back(DecodeTrashPlace(prefix, one));
-  }
+  using enum TrashPlace::Kind;
+  for (const auto& [directory, left] : s.attachments.GetAll(kTrashInsideKey))
+    places.push_back({left.held ? kHeld : kInside, directory, left.left_at, left.seq});
+  for (const auto& [directory, left] : s.attachments.GetAll(kTrashBesideKey))
+    places.push_back({kBeside, directory, left.left_at, left.seq});
   for (const auto& [name, id] : s.registry.names()) {
     const TableRow& table = *s.registry.Find(id);
     if (OwnsFiles(table)) places.push_back({.directory = table.location});
@@ -109,9 +74,10 @@ std::vector<TrashPlace> Trash::TrashPlaces() const {
 }
 
 void Trash::ForgetTrashPlace(const TrashPlace& place, Unit& unit) {
-  const Attachment stored = EncodeTrashPlace(place);
-  if (impl_->attachments.Find(TableId(), "", stored.key) == stored.value)
-    impl_->attachments.Apply(TableId(), {{"", stored.key, ""}}, unit);
+  const auto key = place.kind == TrashPlace::Kind::kBeside ? kTrashBesideKey : kTrashInsideKey;
+  const LeftTrash left{place.seq, place.left_at, place.kind == TrashPlace::Kind::kHeld};
+  if (impl_->attachments.Get(key, place.directory) == left)
+    impl_->attachments.Set(key, place.directory, std::nullopt, unit);
 }
 
 }  // namespace skep::state

@@ -11,19 +11,13 @@
 #include "storage/model/hive/partition_management.h"
 
 namespace skep::state {
-namespace {
-
-// An attachment of the server: the time of that upgrade in milliseconds, or 0 if there was none.
-constexpr char kUpgradeTimeKey[] = "skep.upgrade_time";
-
-}  // namespace
 
 std::optional<Timestamp> State::Impl::UpgradeTime() const {
-  return attachments.FindTime(kUpgradeTimeKey);
+  return attachments.Get(kUpgradeTimeKey);
 }
 
 void State::Impl::NoteUpgradeTime(Timestamp time, Unit& unit) {
-  if (!UpgradeTime()) attachments.SetTime(kUpgradeTimeKey, time, unit);
+  if (!UpgradeTime()) attachments.Set(kUpgradeTimeKey, "", time, unit);
 }
 
 std::vector<std::string> Trash::HoldDeletionsAfterUpgrade(bool restored, Now now, Unit& unit) {
