@@ -1,3 +1,3 @@
-foreach(room ddl session table catalog metastore ingest kafka iceberg sql cli examples)
-  add_subdirectory(${room})
+foreach(module ddl session table catalog hive metastore ingest kafka iceberg sql cli examples)
+  add_subdirectory(${module})
 endforeach()

@@ -84,4 +84,3 @@ endif()
 
 add_subdirectory(wire)
 add_subdirectory(hive)
-add_subdirectory(metastore)

@@ -1,3 +1,3 @@
-foreach(room state loop access duties metastore monitor rpc thrift daemon)
-  add_subdirectory(${room})
+foreach(module state loop access duties metastore monitor rpc engine thrift discovery daemon)
+  add_subdirectory(${module})
 endforeach()

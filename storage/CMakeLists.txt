@@ -1,4 +1,4 @@
-# Each room is one folder with one CMakeLists.txt; the order is the order of the layers.
-foreach(room base model fs remote acid meta format table compact)
-  add_subdirectory(${room})
+# Each module is one folder with one CMakeLists.txt; the order is the order of the layers.
+foreach(module base model fs remote acid meta format table compact)
+  add_subdirectory(${module})
 endforeach()

@@ -1,4 +1,4 @@
-# tests/ mirrors the rooms; testing/ is what they share.
+# tests/ mirrors the modules; testing/ is what they share.
 add_subdirectory(testing)
 set(areas sim proto storage server client conformance compat e2e tables files readers remote kafka iceberg sql service history workload failover metastore thrift spark fuzz layering docs)
 if(SKEP_SANITIZE MATCHES "thread")

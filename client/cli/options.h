@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 #include "storage/model/credentials.h"
 
 namespace skep::cli {

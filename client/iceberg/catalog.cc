@@ -12,12 +12,12 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "client/hive/metastore_client.h"
 #include "client/session/definitions.h"
 #include "client/session/session_clock.h"
 #include "client/session/table_info.h"
 #include "proto/hive/catalog_table.h"
 #include "proto/hive/table_conversion.h"
-#include "proto/metastore/metastore_client.h"
 #include "storage/base/clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/user_name.h"

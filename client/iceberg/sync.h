@@ -10,8 +10,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/hive/connection_options.h"
 #include "client/iceberg/values.h"
-#include "proto/metastore/connection_options.h"
 #include "skep/session.h"
 #include "storage/fs/file_system.h"
 

@@ -1,2 +1,2 @@
 skep_module(client_metastore PROFILE cold
-  PUBLIC skep::client_catalog skep::proto_metastore)
+  PUBLIC skep::client_catalog skep::client_hive)

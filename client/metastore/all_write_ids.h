@@ -2,7 +2,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 
 namespace skep::client {
 

@@ -5,7 +5,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 #include "skep/session.h"
 #include "skep/warehouse.h"
 

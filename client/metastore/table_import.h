@@ -7,8 +7,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/hive/metastore_client.h"
 #include "proto/hive/catalog_table.h"
-#include "proto/metastore/metastore_client.h"
 #include "skep/session.h"
 
 namespace skep::v1 {

@@ -11,7 +11,7 @@ target_compile_definitions(skep_server_daemon_config PRIVATE TOML_HEADER_ONLY=0)
 skep_module(server_daemon PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc ${config_sources}
   PUBLIC skep::server_access skep::server_daemon_config skep::server_duties skep::server_loop skep::server_monitor
          skep::server_rpc skep::server_thrift skep::storage_meta skep::storage_fs skep::storage_remote
-  PRIVATE skep::server_metastore skep::storage_postgres absl::synchronization fmt::fmt gRPC::gpr)
+  PRIVATE skep::server_discovery skep::server_engine skep::server_metastore skep::storage_postgres absl::synchronization fmt::fmt gRPC::gpr)
 target_include_directories(skep_server_daemon PUBLIC "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>")
 
 add_executable(skepd)

@@ -16,13 +16,13 @@
 #include "server/daemon/unix_socket.h"
 #include "server/daemon/version.h"
 #include "server/duties/table_move.h"
+#include "server/engine/engine_service.h"
 #include "server/rpc/check_gate.h"
-#include "server/rpc/engines/engine_service.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 
 namespace skep::daemon {
 namespace {
@@ -364,7 +364,8 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
                           settings_.notifications.format == "gzip", settings_.thrift.catalog_aliases},
       *thrift_backend_);
   if (settings_.discovery.interval.count() > 0)
-    thrift_->ManagePartitions(settings_.discovery.interval);
+    discovery_ = std::make_unique<thrift::PartitionManager>(
+        *thrift_backend_, thrift_->environment(), thrift_->shared(), settings_.discovery.interval);
   if (settings_.thrift.listen.empty()) return kExitOk;
   const absl::StatusOr<std::string> address = thrift_->Start();
   *status = address.status();
@@ -506,6 +507,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
     checker_->Stop();
   });
   server_->Drain();
+  discovery_.reset();
   thrift_.reset();
   if (term_ == nullptr) StopDuties(deadline);
   if (term_ == nullptr) roots_.Flush(std::chrono::seconds(1));

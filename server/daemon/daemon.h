@@ -22,6 +22,7 @@
 #include "server/daemon/notify.h"
 #include "server/daemon/process/leased_file_system.h"
 #include "server/daemon/settings.h"
+#include "server/discovery/partition_manager.h"
 #include "server/duties/checks/table_checker.h"
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
@@ -173,6 +174,7 @@ class Daemon {
   std::unique_ptr<monitor::AdminServer> monitor_;
   std::unique_ptr<thrift::Backend> thrift_backend_;
   std::unique_ptr<thrift::ThriftServer> thrift_;
+  std::unique_ptr<thrift::PartitionManager> discovery_;
 };
 
 }  // namespace skep::daemon

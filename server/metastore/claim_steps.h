@@ -7,7 +7,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 #include "server/metastore/target.h"
 #include "server/state/commands.h"
 #include "server/state/compaction/compactions.h"

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"

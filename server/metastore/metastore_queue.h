@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 #include "server/metastore/claim_steps.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/base/thread_executor.h"

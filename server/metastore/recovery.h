@@ -4,7 +4,7 @@
 
 #include <absl/status/status.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 #include "storage/base/clock.h"
 
 namespace skep::metastore {

@@ -5,7 +5,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 #include "storage/model/compaction.h"
 #include "storage/model/table.h"
 

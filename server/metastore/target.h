@@ -4,7 +4,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 #include "storage/model/rows.h"
 
 namespace skep::metastore {

@@ -5,7 +5,7 @@
 
 #include <absl/status/status.h>
 
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 
 namespace skep::metastore {
 

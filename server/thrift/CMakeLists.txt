@@ -1,5 +1,5 @@
 skep_thrift_library(skep_server_thrift_service endpoint SERVER MetastoreService DEPS skep_proto_hive)
 skep_module(server_thrift PROFILE rpc SOURCES *.cc */*.cc
   PUBLIC skep::server_loop skep::storage_fs
-  PRIVATE skep_server_thrift_service skep::proto_metastore skep::server_duties absl::cleanup absl::strings absl::synchronization
+  PRIVATE skep_server_thrift_service skep::client_hive skep::server_duties absl::cleanup absl::strings absl::synchronization
           fmt::fmt ZLIB::ZLIB)

@@ -9,8 +9,8 @@
 #include <thrift/transport/TSSLSocket.h>
 #include <thrift/transport/TVirtualTransport.h>
 
-#include "proto/metastore/kerberos_transport.h"
-#include "proto/metastore/sasl_transport.h"
+#include "client/hive/kerberos_transport.h"
+#include "client/hive/sasl_transport.h"
 #include "server/thrift/tokens/digest_transport.h"
 #include "server/thrift/tokens/token_format.h"
 #include "storage/base/clock.h"

@@ -5,14 +5,13 @@
 
 #include <thrift/server/TThreadedServer.h>
 
+#include "client/hive/kerberos_transport.h"
 #include "proto/hive/attachments.h"
 #include "proto/hive/library.h"
-#include "proto/metastore/kerberos_transport.h"
 #include "server/state/hive/hive_clients.h"
 #include "server/thrift/bounded_protocol.h"
 #include "server/thrift/handler.h"
 #include "server/thrift/listener.h"
-#include "server/thrift/partition_manager.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
@@ -90,11 +89,6 @@ ThriftServer::~ThriftServer() {
   if (!thread_.joinable()) return;
   server_->stop();
   thread_.join();
-}
-
-void ThriftServer::ManagePartitions(std::chrono::milliseconds interval) {
-  partition_manager_ =
-      std::make_unique<PartitionManager>(backend_, environment_, *shared_, interval);
 }
 
 absl::StatusOr<std::string> ThriftServer::Start() {

@@ -23,7 +23,6 @@ class TThreadedServer;
 
 namespace skep::thrift {
 
-class PartitionManager;
 struct SharedState;
 
 // What the methods need beside the backend.
@@ -64,15 +63,15 @@ class ThriftServer {
 
   // Returns the address that it listens on.
   absl::StatusOr<std::string> Start();
-  // Follows discover.partitions from now on. It does not need Start.
-  void ManagePartitions(std::chrono::milliseconds interval);
+  // For a Caller inside the daemon, which does not need Start.
+  const Environment& environment() const { return environment_; }
+  SharedState& shared() { return *shared_; }
 
  private:
   const Options options_;
   Environment environment_;
   Backend& backend_;
   const std::unique_ptr<SharedState> shared_;
-  std::unique_ptr<PartitionManager> partition_manager_;
   std::shared_ptr<apache::thrift::server::TThreadedServer> server_;
   std::thread thread_;
 };

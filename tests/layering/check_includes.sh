@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fails on an include that goes upward or sideways between rooms (rules.txt), on a third-party header in a room
+# Fails on an include that goes upward or sideways between modules (rules.txt), on a third-party header in a module
 # that may not see it (externals.txt), and on SQL outside storage/meta. Usage: check_includes.sh SOURCE_ROOT
 set -euo pipefail
 root="${1:?source root}"
@@ -7,25 +7,25 @@ here="$(cd "$(dirname "$0")" && pwd)"
 cd "$root"
 
 declare -A direct
-while IFS=: read -r room allowed; do
-  [[ "$room" =~ ^#|^$ ]] && continue
-  direct["$room"]="$allowed"
+while IFS=: read -r module allowed; do
+  [[ "$module" =~ ^#|^$ ]] && continue
+  direct["$module"]="$allowed"
 done < "$here/rules.txt"
 
-# closure ROOM: every room reachable from it, itself and the two open ones included.
+# closure MODULE: every module reachable from it, itself and the two open ones included.
 closure() {
   local -A seen=([storage/base]=1 [storage/model]=1)
-  local queue=("$1") room next
+  local queue=("$1") module next
   while ((${#queue[@]})); do
-    room="${queue[0]}"; queue=("${queue[@]:1}")
-    seen["$room"]=1
-    for next in ${direct[$room]:-}; do [[ -n "${seen[$next]:-}" ]] || queue+=("$next"); done
+    module="${queue[0]}"; queue=("${queue[@]:1}")
+    seen["$module"]=1
+    for next in ${direct[$module]:-}; do [[ -n "${seen[$next]:-}" ]] || queue+=("$next"); done
   done
   echo "${!seen[@]}"
 }
 
-# room_of PATH: sets `best` to the longest room that is a prefix of it.
-room_of() {
+# module_of PATH: sets `best` to the longest module that is a prefix of it.
+module_of() {
   best="$1"
   while [[ "$best" == ?*/* ]]; do
     best="${best%/*}"
@@ -38,31 +38,31 @@ failures=0
 fail() { echo "$1"; failures=$((failures + 1)); }
 checked=0
 declare -A includers=()  # by header
-for room in "${!direct[@]}"; do
-  [[ -d "$room" ]] || continue
-  allowed=" $(closure "$room") "
+for module in "${!direct[@]}"; do
+  [[ -d "$module" ]] || continue
+  allowed=" $(closure "$module") "
   while IFS= read -r hit; do
     file="${hit%%:*}"; line="${hit#*:}"
-    room_of "$file"
-    [[ "$best" == "$room" ]] || continue
+    module_of "$file"
+    [[ "$best" == "$module" ]] || continue
     header="${line#*[<\"]}"; header="${header%%[>\"]*}"
     checked=$((checked + 1))
     includers["$header"]+=" $file"
-    room_of "$header"; target="$best"
-    if [[ -n "$target" && "$target" != "$room" && "$allowed" != *" $target "* ]]; then
-      fail "$file includes $header: $room may not include $target"
+    module_of "$header"; target="$best"
+    if [[ -n "$target" && "$target" != "$module" && "$allowed" != *" $target "* ]]; then
+      fail "$file includes $header: $module may not include $target"
     fi
     if [[ "$header" == tests/* ]]; then fail "$file includes $header: production code may not include tests"; fi
-  done < <(grep -rnE '^#include ' --include='*.h' --include='*.cc' "$room" | sed -E 's/^([^:]*):[0-9]+:/\1:/')
+  done < <(grep -rnE '^#include ' --include='*.h' --include='*.cc' "$module" | sed -E 's/^([^:]*):[0-9]+:/\1:/')
 done
 
 while IFS= read -r rule; do
   [[ "$rule" =~ ^#|^$ ]] && continue
-  rooms=" ${rule##*:} "
+  modules=" ${rule##*:} "
   while IFS= read -r header; do
     for file in ${includers[$header]}; do
-      room_of "$file"
-      [[ "$rooms" == *" $best "* ]] || fail "$file includes $header: only$rooms may see it"
+      module_of "$file"
+      [[ "$modules" == *" $best "* ]] || fail "$file includes $header: only$modules may see it"
     done
   done < <(printf '%s\n' "${!includers[@]}" | grep -E -- "${rule%:*}")
 done < "$here/externals.txt"

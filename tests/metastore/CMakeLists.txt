@@ -12,9 +12,9 @@ find_program(SKEP_THRIFT_PYTHON python3 VALIDATOR has_thrift REQUIRED)
 set(proto "${PROJECT_SOURCE_DIR}/proto")
 add_custom_command(
   OUTPUT hive_setup/Setup.py
-  COMMAND "${SKEP_THRIFT}" -r --gen py -I "${proto}/hive" -I "${proto}/metastore" -out .
+  COMMAND "${SKEP_THRIFT}" -r --gen py -I "${proto}/hive" -I "${PROJECT_SOURCE_DIR}/client/hive" -out .
           "${CMAKE_CURRENT_SOURCE_DIR}/setup.thrift"
-  DEPENDS setup.thrift "${proto}/hive/hive.thrift" "${proto}/metastore/calls.thrift"
+  DEPENDS setup.thrift "${proto}/hive/hive.thrift" "${PROJECT_SOURCE_DIR}/client/hive/calls.thrift"
   VERBATIM)
 add_custom_target(metastore_python ALL DEPENDS hive_setup/Setup.py)
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 #include "server/metastore/database_options.h"
 
 namespace skep::daemon {

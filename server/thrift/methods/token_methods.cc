@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "proto/metastore/kerberos_transport.h"
+#include "client/hive/kerberos_transport.h"
 #include "proto/wire/base_wire.h"
 #include "server/state/hive/hive_clients.h"
 #include "server/thrift/tokens/token_format.h"

@@ -11,7 +11,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "proto/metastore/sasl_transport.h"
+#include "client/hive/sasl_transport.h"
 #include "server/thrift/tokens/token_format.h"
 #include "storage/base/text.h"
 

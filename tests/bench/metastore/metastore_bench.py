@@ -22,7 +22,7 @@ TESTS = Path(__file__).parents[2]
 os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl", SKEP_TEST_WITH_HIVE="1",
                   SKEP_TEST_DATABASE=DATABASE)
 STUBS = tempfile.TemporaryDirectory()  # a release build has none
-subprocess.run(["thrift", "-r", "--gen", "py", "-I", "../proto/hive", "-I", "../proto/metastore", "-out", STUBS.name,
+subprocess.run(["thrift", "-r", "--gen", "py", "-I", "../proto/hive", "-I", "../client/hive", "-out", STUBS.name,
                 "metastore/setup.thrift"], cwd=TESTS, check=True)
 sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", STUBS.name]
 

@@ -1,4 +1,4 @@
-#include "server/rpc/engines/engine_call.h"
+#include "server/engine/engine_call.h"
 
 #include <cstdint>
 #include <set>

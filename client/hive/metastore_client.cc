@@ -1,4 +1,4 @@
-#include "proto/metastore/metastore_client.h"
+#include "client/hive/metastore_client.h"
 
 #include <unistd.h>
 
@@ -10,9 +10,9 @@
 #include <thrift/TApplicationException.h>
 #include <thrift/protocol/TBinaryProtocol.h>
 
+#include "client/hive/connection.h"
 #include "proto/hive/MetastoreCalls.h"
 #include "proto/hive/id_lists.h"
-#include "proto/metastore/connection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"

@@ -1,4 +1,4 @@
-#include "server/rpc/engines/scan_files.h"
+#include "server/engine/scan_files.h"
 
 #include <optional>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "server/rpc/engines/staged_write.h"
+#include "server/engine/staged_write.h"
 
 #include <memory>
 #include <set>

@@ -1,10 +1,10 @@
-#include "server/rpc/engines/engine_service.h"
+#include "server/engine/engine_service.h"
 
 #include <string>
 #include <utility>
 
-#include "server/rpc/engines/scan_planner.h"
-#include "server/rpc/engines/staged_write.h"
+#include "server/engine/scan_planner.h"
+#include "server/engine/staged_write.h"
 #include "storage/base/status_macros.h"
 
 namespace skep::rpc {

@@ -1,4 +1,4 @@
-#include "server/thrift/partition_manager.h"
+#include "server/discovery/partition_manager.h"
 
 #include <algorithm>
 #include <map>
@@ -9,6 +9,7 @@
 #include "proto/hive/attachments.h"
 #include "proto/hive/table_conversion.h"
 #include "server/state/hive/hive_clients.h"
+#include "server/thrift/caller.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/table_partitions.h"
 #include "storage/base/log.h"

@@ -1,4 +1,4 @@
-#include "proto/metastore/kerberos_transport.h"
+#include "client/hive/kerberos_transport.h"
 
 #include <array>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
 
-#include "proto/metastore/sasl_transport.h"
+#include "client/hive/sasl_transport.h"
 #include "storage/base/shared_library.h"
 
 namespace skep::hive {

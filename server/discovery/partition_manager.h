@@ -5,9 +5,11 @@
 #include <thread>
 #include <vector>
 
-#include "server/thrift/caller.h"
+#include "server/thrift/thrift_server.h"
 
 namespace skep::thrift {
+
+class Caller;
 
 // Adds and drops the partitions of the tables that have discover.partitions=true, as Hive's
 // metastore does. It makes the same calls as a client, on a thread of its own.

@@ -4,7 +4,7 @@
 
 #include <thrift/transport/TSocket.h>
 
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 
 namespace skep::hive {
 

@@ -1,4 +1,4 @@
-#include "server/rpc/engines/scan_planner.h"
+#include "server/engine/scan_planner.h"
 
 #include <algorithm>
 #include <optional>
@@ -11,7 +11,7 @@
 
 #include "proto/wire/history_wire.h"
 #include "proto/wire/table_wire.h"
-#include "server/rpc/engines/scan_files.h"
+#include "server/engine/scan_files.h"
 #include "server/rpc/methods/history_methods.h"
 #include "storage/base/status_macros.h"
 #include "storage/compact/checks/missed_inputs.h"

@@ -1,4 +1,4 @@
-#include "proto/metastore/connection_options.h"
+#include "client/hive/connection_options.h"
 
 #include <unistd.h>
 

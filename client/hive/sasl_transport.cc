@@ -1,4 +1,4 @@
-#include "proto/metastore/sasl_transport.h"
+#include "client/hive/sasl_transport.h"
 
 #include <arpa/inet.h>
 

@@ -1,4 +1,4 @@
-#include "proto/metastore/connection.h"
+#include "client/hive/connection.h"
 
 #include <poll.h>
 
@@ -9,8 +9,8 @@
 #include <thrift/transport/TBufferTransports.h>
 #include <thrift/transport/TSSLSocket.h>
 
+#include "client/hive/kerberos_transport.h"
 #include "proto/hive/library.h"
-#include "proto/metastore/kerberos_transport.h"
 #include "storage/base/text.h"
 
 namespace skep::hive {

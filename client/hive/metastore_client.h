@@ -13,8 +13,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/hive/connection_options.h"
 #include "proto/hive/hive_types.h"
-#include "proto/metastore/connection_options.h"
 #include "storage/model/snapshot.h"
 
 namespace skep::hive {

@@ -2,7 +2,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "server/rpc/engines/engine_call.h"
+#include "server/engine/engine_call.h"
 
 #include "proto/skep/v1/engine_service.pb.h"
 
