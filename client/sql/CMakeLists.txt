@@ -8,9 +8,9 @@ target_compile_options(skep_duckdb_extension PRIVATE $<$<BOOL:${SKEP_QUICK_BUILD
 set_target_properties(skep_duckdb_extension PROPERTIES INSTALL_RPATH "$ORIGIN")
 
 # The code that runs for each row.
-set(per_row engine/*.cc kernels/*.cc translate/conversions.cc translate/decimals.cc statements/change_writer.cc)
+set(per_row engine/*.cc kernels/*.cc translate/conversions.cc translate/decimals.cc statements/writes/change_writer.cc)
 skep_module(client_sql_engine PROFILE arrow SOURCES ${per_row}
-  HOT engine/vector_writer.cc engine/vectors.cc statements/change_writer.cc
+  HOT engine/vector_writer.cc engine/vectors.cc statements/writes/change_writer.cc
   PUBLIC skep::client_table ${SKEP_DUCKDB} skep::arrow absl::synchronization
   PRIVATE absl::strings absl::time fmt::fmt OpenSSL::Crypto PkgConfig::pcre2 pugixml::pugixml ZLIB::ZLIB
           nlohmann_json::nlohmann_json)
@@ -18,7 +18,7 @@ add_dependencies(skep_client_sql_engine skep_duckdb_extension)
 target_include_directories(skep_client_sql_engine SYSTEM PUBLIC "$<BUILD_INTERFACE:${SKEP_DUCKDB_DIR}>")
 
 skep_module(client_sql PROFILE cold SOURCES *.cc */*.cc */*/*.cc EXCLUDE ${per_row} extension/*.cc
-  APART public_connection.cc parameters.cc statements/activity.cc statements/table_version.cc
+  APART public_connection.cc parameters.cc statements/listings/activity.cc statements/table_version.cc
   PUBLIC skep::client_table skep::arrow
   PRIVATE skep::proto_wire skep::storage_remote skep::client_sql_engine skep::client_catalog skep::client_ddl absl::strings absl::time fmt::fmt
           nlohmann_json::nlohmann_json)

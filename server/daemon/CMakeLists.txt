@@ -1,7 +1,7 @@
 configure_file(version.h.in "${CMAKE_BINARY_DIR}/generated/server/daemon/version.h" @ONLY)
 
 # Configuration, systemd and sockets: what can be tested without a daemon.
-set(config_sources command_line.cc config*.cc exit_codes.cc notify.cc reload.cc setting*.cc signals.cc unix_socket.cc)
+set(config_sources config/*.cc exit_codes.cc notify.cc signals.cc unix_socket.cc)
 skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model
   PRIVATE skep::server_access skep::storage_postgres CLI11::CLI11 PkgConfig::tomlplusplus PkgConfig::libsystemd fmt::fmt

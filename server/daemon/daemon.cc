@@ -5,12 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include <absl/time/time.h>
-
+#include "server/daemon/config/setting_table.h"
+#include "server/daemon/config/setting_values.h"
+#include "server/daemon/part_options.h"
 #include "server/daemon/process/worker_process.h"
 #include "server/daemon/security.h"
-#include "server/daemon/setting_table.h"
-#include "server/daemon/setting_values.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
@@ -25,59 +24,6 @@
 #include "storage/model/errors.h"
 
 namespace skep::daemon {
-namespace {
-
-// The state's rules from the configuration.
-state::Options StateOptions(const Settings& settings) {
-  state::Options options;
-  options.txn_timeout = settings.txn.timeout;
-  options.replication_timeout = settings.txn.replication_timeout;
-  options.max_open_txns = settings.txn.max_open;
-  options.max_open_txns_per_user = settings.txn.max_open_per_user;
-  options.max_batch = settings.txn.max_batch;
-  options.max_lock_components = settings.lock.max_components;
-  options.reader_bypass = settings.lock.reader_bypass;
-  options.claim_lease = settings.compactor.worker_lease;
-  options.history_succeeded = settings.history.succeeded;
-  options.history_failed = settings.history.failed;
-  options.history_refused = settings.history.refused;
-  options.history_not_initiated = settings.history.not_initiated;
-  options.history_max_age = settings.history.max_age;
-  options.failed_threshold = settings.compactor.failed_threshold;
-  options.clean_retries = settings.cleaner.retry_max;
-  options.naming =
-      settings.compactor.naming == "hive3" ? OutputNaming::kHive3 : OutputNaming::kHive4;
-  options.serves_trino = !settings.thrift.listen.empty();
-  options.pool_timeout = settings.compactor.pool_timeout;
-  if (!settings.thrift.listen.empty())
-    options.notifications = {settings.notifications.retention, settings.notifications.max_size};
-  options.attachment_named_by = thrift::DescriptorNamedBy;
-  return options;
-}
-
-loop::LoopServer::Options LoopOptions(const Settings& settings) {
-  loop::LoopServer::Options options;
-  options.core.state = StateOptions(settings);
-  options.core.reaper_interval = settings.txn.reaper_interval;
-  options.transport.listen = settings.server.listen;
-  options.transport.max_message = settings.server.max_message;
-  options.transport.limits = {settings.server.max_in_flight,
-                              settings.server.max_in_flight_per_client};
-  options.transport.tls = TlsFilesOf(settings);
-  options.transport.require_client_certificate = settings.tls.client_auth == "require";
-  options.transport.identify_unix_peers = settings.auth.enabled;
-  return options;
-}
-
-std::chrono::milliseconds SweepInterval(const Settings& settings) {
-  return std::min<std::chrono::milliseconds>(settings.cleaner.interval, std::chrono::seconds(5));
-}
-
-absl::Duration Until(std::chrono::system_clock::time_point deadline) {
-  return absl::FromChrono(deadline - std::chrono::system_clock::now());
-}
-
-}  // namespace
 
 Daemon::Daemon(const Settings& settings,
                const Process& process,
@@ -101,8 +47,6 @@ Daemon::Daemon(const Settings& settings,
   facts_.warehouse_roots = settings.warehouse.roots;
   facts_.txn_timeout = settings.txn.timeout;
 }
-
-Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
 
 Daemon::StartResult Daemon::Start() {
   StartResult result;
@@ -219,7 +163,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   }
   pool_ = std::make_unique<ThreadExecutor>("skep-pool", 2, clock_);
   desk_ = std::make_unique<duties::DirectoryDesk>(
-      Rules(),
+      ServerRulesOf(settings_),
       duties::DutiesAtWork{settings_.cleaner.enabled, settings_.compactor.workers > 0},
       *port_,
       *pool_,
@@ -344,24 +288,8 @@ ExitCode Daemon::StartMonitor(absl::Status* status) {
 
 ExitCode Daemon::StartThrift(absl::Status* status) {
   thrift_ = std::make_unique<thrift::ThriftServer>(
-      thrift::ThriftServer::Options{
-          .listen = ThriftAddress(settings_.thrift.listen),
-          .max_connections = settings_.thrift.max_connections,
-          .max_message = settings_.thrift.max_message,
-          .keytab = settings_.thrift.keytab,
-          .tls = TlsFilesOf(settings_),
-          .require_client_certificate = settings_.tls.client_auth == "require"},
-      thrift::Environment{fs_,
-                          clock_,
-                          settings_.warehouse.roots,
-                          settings_.txn.timeout,
-                          settings_.thrift.max_copy,
-                          dependencies_->reach_of,
-                          {settings_.delegation.proxies,
-                           settings_.delegation.renew_interval,
-                           settings_.delegation.max_lifetime,
-                           {fs::ParentPath(settings_.store.path), BackupDirectoryOf(settings_)}},
-                          settings_.notifications.format == "gzip", settings_.thrift.catalog_aliases},
+      ThriftOptionsOf(settings_),
+      ThriftEnvironmentOf(settings_, fs_, clock_, dependencies_->reach_of),
       *thrift_backend_);
   if (settings_.discovery.interval.count() > 0)
     discovery_ = std::make_unique<thrift::PartitionManager>(
@@ -379,12 +307,6 @@ ExitCode Daemon::StartThrift(absl::Status* status) {
   return kExitOk;
 }
 
-duties::InitiatorRules Daemon::Rules() const {
-  duties::InitiatorRules rules = InitiatorRulesOf(settings_);
-  rules.serves_trino = !settings_.thrift.listen.empty();
-  return rules;
-}
-
 Executor& Daemon::ExecutorFor(const std::string& name, int threads) {
   std::unique_ptr<ThreadExecutor>& executor = executors_[name];
   if (!executor) executor = std::make_unique<ThreadExecutor>("skep-" + name, threads, clock_);
@@ -392,19 +314,7 @@ Executor& Daemon::ExecutorFor(const std::string& name, int threads) {
 }
 
 void Daemon::StartDuties() {
-  duties::Duties::Options options;
-  options.initiator->interval = settings_.initiator.interval;
-  options.initiator->rules = Rules();
-  if (!settings_.initiator.enabled || !restore_report_.empty()) options.initiator.reset();
-  options.cleaner->interval = settings_.cleaner.interval;
-  options.cleaner->retry = settings_.cleaner.retry_base;
-  options.cleaner->max_retry = 16 * settings_.cleaner.retry_base;
-  options.cleaner->use_trash = settings_.cleaner.trash_retention.count() > 0;
-  if (!settings_.cleaner.enabled || !restore_report_.empty()) options.cleaner.reset();
-  options.sweeper = {.interval = SweepInterval(settings_),
-                     .clean = options.cleaner.has_value(),
-                     .trash_retention = settings_.cleaner.trash_retention,
-                     .aborted_retention = settings_.cleaner.aborted_retention};
+  duties::Duties::Options options = DutyOptionsOf(settings_, !restore_report_.empty());
   const auto note_scrub = [this](std::optional<duties::ScrubProgress> progress) {
     server_->port().Post([this, progress] { scrub_progress_ = progress; });
   };
@@ -439,7 +349,7 @@ std::function<void()> Daemon::DescribeSettings() {
           "reloaded"}});
   }
   const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
-  desk_->Configure(Rules(), {cleaner, settings_.compactor.workers > 0});
+  desk_->Configure(ServerRulesOf(settings_), {cleaner, settings_.compactor.workers > 0});
   trash_->AllowDeletion(cleaner);
   store_->Configure(BackupDirectoryOf(settings_), settings_.backup.keep);
   return [this, settings = settings_, report, cleaner] {
@@ -448,124 +358,6 @@ std::function<void()> Daemon::DescribeSettings() {
     facts_.cleaner = cleaner;
     facts_.restore_report = report;
   };
-}
-
-void Daemon::RecordReload(const std::string& changed, const absl::Status& outcome) {
-  server_->port().Post([this, changed, outcome] {
-    facts_.reload_failed = !outcome.ok();
-    guard_->Audit("Reload", changed, outcome);
-  });
-}
-
-void Daemon::ReopenAuditLog() {
-  absl::StatusOr<access::AuditLog> audit = access::AuditLog::Open(settings_.audit.target);
-  if (!audit.ok())
-    return Log(LogLevel::kError, "audit.reopen_failed", {{"error", MessageOf(audit.status())}});
-  server_->port().Post(
-      [this, audit = *std::move(audit)]() mutable { guard_->SetAuditLog(std::move(audit)); });
-}
-
-absl::Status Daemon::Reconfigure(const Settings& settings) {
-  SKEP_ASSIGN_OR_RETURN(std::optional<access::Policy> policy, LoadSecurity(settings));
-  SKEP_ASSIGN_OR_RETURN(access::AuditLog audit, access::AuditLog::Open(settings.audit.target));
-  server_->port().Post([this, policy = std::move(policy), audit = std::move(audit)]() mutable {
-    guard_->SetPolicy(std::move(policy));
-    guard_->SetAuditLog(std::move(audit));
-  });
-  const std::string report = backend_.UnreviewedRestore();
-  const bool restart = report != restore_report_ || settings.initiator != settings_.initiator ||
-                       settings.compactor != settings_.compactor ||
-                       settings.cleaner != settings_.cleaner || settings.scrub != settings_.scrub;
-  if (restart) StopDuties(std::chrono::system_clock::now());
-  settings_ = settings;
-  trash_retention_ = settings.cleaner.trash_retention;
-  restore_report_ = report;
-  server_->port().Post(DescribeSettings());
-  if (restart) StartDuties();
-  return absl::OkStatus();
-}
-
-void Daemon::StopDuties(std::chrono::system_clock::time_point deadline) {
-  if (duties_.empty()) return;
-  absl::Notification& stopped = duties_stopped_.emplace_back();
-  duties_.back()->Stop([&stopped] { stopped.Notify(); });
-  if (!stopped.WaitForNotificationWithTimeout(Until(deadline) + absl::Seconds(4))) {
-    Log(LogLevel::kWarn, "daemon.duty_hangs");
-  }
-}
-
-void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
-  if (!serving_ || stopped_) return;
-  stopped_ = true;
-  trash_->Cancel();
-  const MonoTime begin = clock_.MonoNow();
-  // Clients wait for a successor from the drain on, so they need not wait for these too.
-  if (term_ != nullptr) StopDuties(deadline);
-  server_->port().Post([this] {
-    facts_.draining = true;
-    health_->SetServing(false);
-    checker_->Stop();
-  });
-  server_->Drain();
-  discovery_.reset();
-  thrift_.reset();
-  if (term_ == nullptr) StopDuties(deadline);
-  if (term_ == nullptr) roots_.Flush(std::chrono::seconds(1));
-  // An executor that stops drops its tasks, which would leave a pass unfinished.
-  for (const absl::Notification& stopped : duties_stopped_) stopped.WaitForNotification();
-  for (const auto& [name, executor] : executors_) executor->Stop();
-  pool_->Stop();
-  if (term_ != nullptr) {
-    Resign();
-    deadline =
-        std::min(deadline, std::chrono::system_clock::now() + std::chrono::milliseconds(200));
-  }
-  monitor_.reset();
-  uses_storage_ = false;
-  server_->Stop(deadline);
-  RemoveUnixSockets(settings_.server.listen);
-  store_.reset();  // the rest stays for Hurry, which may come at any time
-  const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.MonoNow() - begin);
-  Log(LogLevel::kInfo, "daemon.stopped", {{"took_ms", took.count()}});
-}
-
-void Daemon::Resign() {
-  const absl::MutexLock lock(&successor_mutex_);
-  if (term_ != nullptr && !std::exchange(resigned_, true)) term_->Resign(successor_);
-}
-
-void Daemon::Hurry() { server_->CancelCalls(); }
-
-void Daemon::ProveLife() {
-  server_->port().Run(
-      [](state::State&, state::Now, state::Unit& unit) {
-        // Changes nothing, but has to be written and synced.
-        unit.Add(ForgetResolved{CommitSeq(0)});
-      },
-      [this](const absl::Status& status) {
-        // A restart would not free the disk, and commits go on from the reserve.
-        if (status.ok() || ReasonOf(status) == ErrorReason::kStoreFull) notifier_.Watchdog();
-      });
-}
-
-void Daemon::DumpState() {
-  server_->port().Run(
-      [this](state::State& state, state::Now now, state::Unit&) {
-        const state::State::Totals totals = state.Summary(now);
-        Log(LogLevel::kInfo,
-            "daemon.state",
-            {{"seq", totals.seq.value()},
-             {"open_txns", totals.open_txns},
-             {"tables", totals.tables},
-             {"locks_held", totals.locks_held},
-             {"locks_waiting", totals.locks_waiting},
-             {"queued", totals.queued},
-             {"working", totals.working},
-             {"to_clean", totals.to_clean},
-             {"in_flight", server_->in_flight()},
-             {"units", server_->core().counts().units}});
-      },
-      [](const absl::Status&) {});
 }
 
 }  // namespace skep::daemon

@@ -17,11 +17,11 @@
 #include "proto/wire/tls.h"
 #include "server/access/guard.h"
 #include "server/daemon/adapters.h"
+#include "server/daemon/config/settings.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/hooks.h"
 #include "server/daemon/notify.h"
 #include "server/daemon/process/leased_file_system.h"
-#include "server/daemon/settings.h"
 #include "server/discovery/partition_manager.h"
 #include "server/duties/checks/table_checker.h"
 #include "server/duties/directory_desk.h"
@@ -116,7 +116,6 @@ class Daemon {
   // Returns when they have ended, or some seconds after `deadline`.
   void StopDuties(std::chrono::system_clock::time_point deadline);
   Executor& ExecutorFor(const std::string& name, int threads = 1);
-  duties::InitiatorRules Rules() const;
 
   Settings settings_;
   // That of `settings_`, for the loop thread.

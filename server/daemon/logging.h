@@ -2,7 +2,7 @@
 
 #include <absl/status/status.h>
 
-#include "server/daemon/settings.h"
+#include "server/daemon/config/settings.h"
 
 namespace skep::daemon {
 

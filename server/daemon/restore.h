@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "server/daemon/settings.h"
+#include "server/daemon/config/settings.h"
 
 namespace skep::daemon {
 

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/daemon/command_line.h"
-#include "server/daemon/config.h"
-#include "server/daemon/config_check.h"
+#include "server/daemon/config/command_line.h"
+#include "server/daemon/config/config.h"
+#include "server/daemon/config/config_check.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/logging.h"
 #include "server/daemon/process/metastore_process.h"

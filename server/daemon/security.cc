@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "server/access/token_file.h"
-#include "server/daemon/setting_table.h"
+#include "server/daemon/config/setting_table.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"

@@ -6,7 +6,7 @@
 
 #include "proto/wire/tls.h"
 #include "server/access/policy.h"
-#include "server/daemon/settings.h"
+#include "server/daemon/config/settings.h"
 
 namespace skep::daemon {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "server/daemon/settings.h"
+#include "server/daemon/config/settings.h"
 #include "storage/base/clock.h"
 #include "storage/meta/log/log_store.h"
 #include "storage/meta/store_backend.h"

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <memory>
 
-#include "server/daemon/config.h"
+#include "server/daemon/config/config.h"
 #include "server/daemon/run.h"
 #include "tests/e2e/crash_points.h"
 

@@ -5,8 +5,8 @@
 
 #include <arrow/api.h>
 
-#include "client/sql/statements/change_writer.h"
 #include "client/sql/statements/scan_planning.h"
+#include "client/sql/statements/writes/change_writer.h"
 #include "client/sql/translate/conversions.h"
 #include "client/sql/translate/intervals.h"
 #include "storage/base/status_macros.h"

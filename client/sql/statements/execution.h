@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/sql/statements/context.h"
-#include "client/sql/statements/table_output.h"
+#include "client/sql/statements/writes/table_output.h"
 
 namespace skep::sql {
 

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "client/sql/statements/data.h"
 #include "client/sql/statements/statements.h"
-#include "client/sql/statements/write_locks.h"
+#include "client/sql/statements/writes/data.h"
+#include "client/sql/statements/writes/write_locks.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

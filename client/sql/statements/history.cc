@@ -9,7 +9,7 @@
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "client/sql/statements/statements.h"
-#include "client/sql/statements/write_locks.h"
+#include "client/sql/statements/writes/write_locks.h"
 #include "client/table/history/rollback.h"
 #include "proto/wire/base_wire.h"
 #include "skep/stream_writer.h"

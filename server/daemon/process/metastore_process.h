@@ -2,10 +2,10 @@
 
 #include <string>
 
+#include "server/daemon/config/settings.h"
 #include "server/daemon/exit_codes.h"
 #include "server/daemon/hooks.h"
 #include "server/daemon/process/metastore_options.h"
-#include "server/daemon/settings.h"
 
 namespace skep::daemon {
 

@@ -15,11 +15,11 @@
 #include <fmt/format.h>
 
 #include "proto/wire/protobuf_log.h"
-#include "server/daemon/config.h"
+#include "server/daemon/config/config.h"
+#include "server/daemon/config/reload.h"
 #include "server/daemon/daemon.h"
 #include "server/daemon/logging.h"
 #include "server/daemon/process/hung_stop.h"
-#include "server/daemon/reload.h"
 #include "server/daemon/security.h"
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"

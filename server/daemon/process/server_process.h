@@ -1,8 +1,8 @@
 #pragma once
 
-#include "server/daemon/command_line.h"
+#include "server/daemon/config/command_line.h"
+#include "server/daemon/config/settings.h"
 #include "server/daemon/hooks.h"
-#include "server/daemon/settings.h"
 
 namespace skep::daemon {
 

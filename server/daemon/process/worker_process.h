@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "server/daemon/config/settings.h"
 #include "server/daemon/hooks.h"
-#include "server/daemon/settings.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/worker.h"
 

@@ -1,4 +1,4 @@
-#include "server/daemon/config.h"
+#include "server/daemon/config/config.h"
 
 #include <filesystem>
 #include <fstream>
@@ -6,9 +6,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/daemon/config_check.h"
-#include "server/daemon/config_file.h"
-#include "server/daemon/setting_table.h"
+#include "server/daemon/config/config_check.h"
+#include "server/daemon/config/config_file.h"
+#include "server/daemon/config/setting_table.h"
 #include "tests/testing/temp_dir.h"
 
 namespace skep::daemon {

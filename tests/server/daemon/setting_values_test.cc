@@ -1,4 +1,4 @@
-#include "server/daemon/setting_values.h"
+#include "server/daemon/config/setting_values.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

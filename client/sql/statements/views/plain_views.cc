@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "client/session/definitions.h"
-#include "client/sql/statements/create.h"
+#include "client/sql/statements/definitions/create.h"
 #include "client/sql/statements/quoting.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/translate/stored_views.h"

@@ -5,11 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/sql/statements/create.h"
+#include "client/sql/statements/definitions/create.h"
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/statements/views/views.h"
-#include "client/sql/statements/write_locks.h"
+#include "client/sql/statements/writes/write_locks.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/hive_view.h"

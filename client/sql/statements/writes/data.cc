@@ -1,0 +1,214 @@
+// SELECT, INSERT, UPDATE, DELETE and MERGE.
+
+#include "client/sql/statements/writes/data.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/sql/statements/execution.h"
+#include "client/sql/statements/statements.h"
+#include "client/sql/statements/views/view_choice.h"
+#include "client/sql/statements/writes/write_locks.h"
+#include "client/sql/translate/intervals.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+
+namespace skep::sql {
+namespace {
+
+absl::StatusOr<Plan> PlanDirectory(Context& context, Translator& translator, const Insert& insert) {
+  SKEP_ASSIGN_OR_RETURN(Plan plan,
+                        Prepare(context, translator, translator.TranslateInsert(insert)));
+  for (size_t i = 0; i < plan.columns.size(); ++i) {
+    Column& column = plan.columns[i];
+    if (ContainsInterval(column.type))
+      return context.parser.ErrorAt(insert.query.offset,
+                                    "no file holds an interval; CAST it to a string");
+    if (std::ranges::count(plan.columns, column.name, &Column::name) > 1)
+      column.name = fmt::format("_col{}", i);
+  }
+  return plan;
+}
+
+// An external table without a name.
+absl::StatusOr<client::TableInfo> DirectoryAsTable(const Context& context,
+                                                   const Insert& insert,
+                                                   const Plan& plan) {
+  ddl::CreateTable directory = *insert.directory;
+  directory.external = true;
+  const auto location = fs::NormalizeLocation(
+      fs::AbsoluteLocation(context.environment.working_directory, directory.location));
+  SKEP_RETURN_IF_ERROR(context.At(insert.table.offset, location.status()));
+  return client::TableInfo{{.kind = TableKind::kExternal,
+                            .format = directory.format,
+                            .location = *location,
+                            .schema = {plan.columns},
+                            .properties = directory.RegistryProperties()}};
+}
+
+// An insert may read its own table to add what is missing, while another does the same. This must
+// come before the scans are planned.
+void RequireCurrentTargets(Context& context,
+                           const std::vector<Insert>& inserts,
+                           const Translator& translator) {
+  for (const TableScan& scan : translator.scans()) {
+    const auto adds_to_it = [&](const Insert& insert) {
+      return !insert.overwrite && !insert.directory &&
+             context.Qualify(insert.table) == scan.table.name;
+    };
+    if (scan.as_of || scan.changes || std::ranges::none_of(inserts, adds_to_it)) continue;
+    // Planning the scan reports the error.
+    if (const auto core = context.CoreOf(scan.table); core.ok())
+      (*core)->RequireCurrentRows(scan.table.name);
+  }
+}
+
+absl::StatusOr<std::vector<Plan>> PlanInserts(Context& context,
+                                              const std::vector<Insert>& inserts,
+                                              SharedRows& shared) {
+  TranslateOptions options = context.DefaultOptions();
+  if (inserts.size() > 1) {
+    options.store = [&](const Translator& of, const Relation& rows, const std::string& name) {
+      RequireCurrentTargets(context, inserts, of);
+      return shared.Add(of, rows, name);
+    };
+  }
+  Translator translator(context.engine, context.parser.text(), std::move(options));
+  const auto prepare = [&](const Relation& rows) {
+    RequireCurrentTargets(context, inserts, translator);
+    return Prepare(context, translator, rows);
+  };
+  std::vector<Plan> plans;
+  std::set<std::pair<std::string, std::string>> filled;  // tables and static partitions
+  for (const Insert& insert : inserts) {
+    if (insert.directory) {
+      SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), PlanDirectory(context, translator, insert));
+      continue;
+    }
+    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
+    SKEP_RETURN_IF_ERROR(CheckWritable(context, insert.table, table));
+    SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), prepare(translator.TranslateInsert(insert, table)));
+    if (inserts.size() == 1) continue;
+    SKEP_ASSIGN_OR_RETURN(const auto partition, context.NamePartition(table, insert.partition));
+    if (partition && !filled.emplace(table.name.ToString(), *partition).second && insert.overwrite)
+      return context.parser.ErrorAt(
+          insert.table.offset,
+          "this would replace the rows that the statement has just written; use INSERT INTO");
+  }
+  return plans;
+}
+
+absl::StatusOr<Plan> PlanChange(Context& context, const Change& change) {
+  const Name& name = change.target.name;
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
+  SKEP_RETURN_IF_ERROR(CheckWritable(context, name, table));
+  if (!HasRowIds(table.kind)) {
+    return context.parser.ErrorAt(
+        name.offset,
+        table.name.ToString() + (IsTransactional(table.kind) ? " is insert-only" : " is external") +
+            "; use INSERT OVERWRITE to change its rows",
+        ErrorReason::kOperationNotAllowed);
+  }
+  Translator translator = context.NewTranslator();
+  return Prepare(context, translator, translator.TranslateChange(change));
+}
+
+absl::StatusOr<std::string> RunInsert(Context& context, const Insert& insert, const Plan& plan) {
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
+                        insert.directory ? DirectoryAsTable(context, insert, plan)
+                                         : context.FinishWithTable(insert.table));
+  SKEP_ASSIGN_OR_RETURN(const std::optional<std::string> partition,
+                        context.NamePartition(table, insert.partition));
+  if (insert.if_not_exists) {
+    if (!partition)
+      return context.parser.ErrorAt(insert.table.offset,
+                                    "IF NOT EXISTS needs a value for each partition column");
+    SKEP_ASSIGN_OR_RETURN(const auto existing, context.MatchPartitions(table, insert.partition));
+    if (!existing.empty()) return "the partition exists; nothing was written";
+  }
+  const auto kind = insert.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
+  SKEP_ASSIGN_OR_RETURN(const auto output, TableOutput::Open(context, table, kind, partition));
+  SKEP_ASSIGN_OR_RETURN(const int64_t rows, WriteRows(context, plan, *output));
+  return Counted(rows, "row") + (insert.directory ? " written" : " inserted");
+}
+
+absl::StatusOr<std::string> RunChange(Context& context, const Change& change, const Plan& plan) {
+  constexpr const char* kVerbs[] = {" updated", " deleted", " inserted"};
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> counts, ChangeRows(context, plan, change));
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < counts.size(); ++i) {
+    parts.push_back(Counted(counts[i], "row") + kVerbs[static_cast<int>(change.actions[i].kind)]);
+  }
+  return JoinText(parts, ", ");
+}
+
+// An INSERT INTO that is its own transaction.
+bool IsLoneInsert(const Context& context, const DataStatement& statement) {
+  const auto* inserts = std::get_if<std::vector<Insert>>(&statement);
+  return inserts != nullptr && inserts->size() == 1 && !inserts->front().overwrite &&
+         !inserts->front().directory && !context.transactions.in_block();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<Plan>> PlanAll(Context& context,
+                                          const DataStatement& statement,
+                                          SharedRows& shared,
+                                          std::vector<std::string>* notes) {
+  if (const auto* inserts = std::get_if<std::vector<Insert>>(&statement))
+    return PlanInserts(context, *inserts, shared);
+  std::vector<Plan> plans;
+  const auto* query = std::get_if<Query>(&statement);
+  SKEP_ASSIGN_OR_RETURN(
+      plans.emplace_back(),
+      query ? PlanQuery(context, *query, notes) : PlanChange(context, std::get<Change>(statement)));
+  return plans;
+}
+
+absl::Status PlanAndRun(Context& context, const DataStatement& statement) {
+  SharedRows shared(context);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<Plan> plans, PlanAll(context, statement, shared));
+  SKEP_RETURN_IF_ERROR(shared.Fill());
+  if (std::holds_alternative<Query>(statement)) return SendRows(context, plans[0]);
+  for (size_t i = 0; i < plans.size(); ++i) {
+    const auto* change = std::get_if<Change>(&statement);
+    SKEP_ASSIGN_OR_RETURN(
+        const std::string message,
+        change ? RunChange(context, *change, plans[i])
+               : RunInsert(context, std::get<std::vector<Insert>>(statement)[i], plans[i]));
+    context.message += (i > 0 ? ", " : "") + message;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ExecuteDataStatement(Context& context) {
+  const DataStatement statement = context.parser.TakeDataStatement();
+  std::vector<Written> written = WrittenBy(statement);
+  // A statement that is its own transaction starts again if its snapshot has become outdated.
+  constexpr int kMaxAttempts = 5;
+  for (int attempt = 1; true; ++attempt) {
+    absl::Status status = LockForWriting(context, written);
+    if (status.ok()) status = PlanAndRun(context, statement);
+    if (status.ok()) status = context.transactions.EndStatement();
+    const ErrorReason reason = ReasonOf(status);
+    const bool outdated =
+        reason == ErrorReason::kSnapshotTooOld || reason == ErrorReason::kWriteConflict;
+    if (!outdated || written.empty() || context.wrote_external || context.transactions.in_block() ||
+        attempt == kMaxAttempts)
+      return status;
+    context.transactions.Fail();
+    if (reason == ErrorReason::kSnapshotTooOld) context.transactions.set_pins_all(true);
+    // With the table to itself, it cannot lose again.
+    if (reason == ErrorReason::kWriteConflict && IsLoneInsert(context, statement))
+      written[0] = {.table = written[0].table, .changes_rows = true};
+    context.message.clear();
+  }
+}
+
+}  // namespace skep::sql

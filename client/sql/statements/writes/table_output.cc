@@ -1,0 +1,341 @@
+#include "client/sql/statements/writes/table_output.h"
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "client/catalog/partitions.h"
+#include "client/session/definitions.h"
+#include "client/sql/constraint_evaluator.h"
+#include "client/table/table_partitions.h"
+#include "client/table/warehouse_check.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/base/transformed.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/model/known_properties.h"
+#include "storage/model/partition_value.h"
+#include "storage/table/partition_walk.h"
+#include "storage/table/sources.h"
+
+namespace skep::sql {
+namespace {
+
+absl::Status MayNotWrite(const client::TableInfo& table, const std::string& why) {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   (table.name.table.empty() ? table.location : table.name.ToString()) +
+                       " cannot be written: " + why,
+                   {{"table", table.name.ToString()}, {"operation", "write"}});
+}
+
+// The statement's snapshot may be from before its wait for the lock, and no commit checks the files
+// of an external table.
+absl::Status CheckLayoutIsCurrent(const Context& context, const client::TableInfo& table) {
+  if (table.temporary || table.name.table.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto now, context.session().GetTable(table.name));
+  if (const std::string why = client::DescribeUnfinished(now.properties); !why.empty())
+    return MayNotWrite(table, "it " + why);
+  if (Bucketing{now.bucket_columns, now.bucket_count} == table.schema.bucketing &&
+      PropertyIgnoreCase(now.properties, kSortedByProperty) ==
+          PropertyIgnoreCase(table.properties, kSortedByProperty))
+    return absl::OkStatus();
+  return MakeError(ErrorReason::kSnapshotTooOld,
+                   table.name.ToString() + " has got other buckets; run the statement again",
+                   {{"table", table.name.ToString()}});
+}
+
+absl::Status TellServer(const Context& context,
+                        const client::TableInfo& table,
+                        const std::vector<StoredPartition>& added,
+                        const std::vector<Delivery>& deliveries,
+                        bool replace) {
+  using Kind = client::FileChange::Kind;
+  std::vector<client::FileChange> changes;
+  if (HasCatalogPartitions(table.properties) && !table.temporary) {
+    SKEP_RETURN_IF_ERROR(client::ChangePartitions(context.session(), table.name, added));
+  } else if (table.partitioned()) {
+    for (const StoredPartition& one : added) changes.push_back({Kind::kAdd, one.name});
+  }
+  for (const auto& [directory, partition, files] : deliveries) {
+    if (replace || !files.empty())
+      changes.push_back({replace ? Kind::kOverwrite : Kind::kInsert, partition, files});
+  }
+  Announce(context, table, changes);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+TableOutput::TableOutput(Context& context,
+                         client::TableInfo table,
+                         client::WriteKind kind,
+                         std::optional<std::string> partition)
+    : context_(context), table_(std::move(table)), kind_(kind), partition_(std::move(partition)) {}
+
+TableOutput::~TableOutput() {
+  statement_.reset();
+  if (!staging_.empty() && !is_partly_done_)
+    context_.environment.fs.RemoveTree(staging_).IgnoreError();
+}
+
+absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
+    Context& context,
+    const client::TableInfo& table,
+    client::WriteKind kind,
+    const std::optional<std::string>& partition) {
+  std::unique_ptr<TableOutput> output(new TableOutput(context, table, kind, partition));
+  SKEP_ASSIGN_OR_RETURN(
+      auto core, table.kind == TableKind::kExternal ? output->Stage() : context.CoreOf(table));
+  SKEP_ASSIGN_OR_RETURN(
+      output->statement_,
+      client::Statement::Open(std::move(core),
+                              context.environment.fs,
+                              table.name,
+                              kind,
+                              {.memory = context.settings.memory.writer_bytes()}));
+  if (table.outside_roots) {
+    context.environment.warn(Printable(table.name.ToString() + " is written at " + table.location +
+                                       ", outside warehouse.roots; see `skepctl doctor`"));
+  }
+  if (partition && kind == client::WriteKind::kOverwrite)
+    SKEP_RETURN_IF_ERROR(output->statement_->Truncate(*partition));
+  return output;
+}
+
+absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
+  fs::FileSystem& fs = context_.environment.fs;
+  if (context_.transactions.in_block())
+    return MayNotWrite(table_, "its files could not be rolled back; write it after COMMIT");
+  SKEP_RETURN_IF_ERROR(client::CheckWarehouse(context_.session(), fs, table_));
+  SKEP_RETURN_IF_ERROR(CheckLayoutIsCurrent(context_, table_));
+  if (HasOwnLayout(fs, table_))
+    return MayNotWrite(table_, "Iceberg, Delta, Hudi or Spark lays out its files; use that engine");
+  SKEP_RETURN_IF_ERROR(table_.name.table.empty()
+                           ? CheckMayReplace(context_, table_, {table_.location}).status()
+                           : client::AwaitUnfinishedWrites(fs, context_.environment.clock, table_));
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(table_.location));
+  SKEP_RETURN_IF_ERROR(FindExistingPartitions());
+  const auto only = partition_ ? existing_.find(*partition_) : existing_.end();
+  written_as_ = only == existing_.end() ? table_ : client::AsStoredIn(table_, only->second.storage);
+
+  std::random_device random;
+  staging_ = fs::JoinPath(
+      table_.location,
+      fmt::format("{}{:08x}{:08x}", client::kExternalStagingPrefix, random(), random()));
+  client::TableInfo stand_in = *written_as_;
+  stand_in.kind = TableKind::kInsertOnly;
+  stand_in.location = fs::JoinPath(staging_, "new");
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(stand_in.location));
+  auto local = std::make_shared<client::PrivateTables>(OpenConstraintEvaluator);
+  local->Add(std::move(stand_in));
+  return local;
+}
+
+absl::StatusOr<Delivery> TableOutput::DeliveryOf(const std::string& staged,
+                                                 std::vector<StoredPartition>* added) const {
+  const auto known = existing_.find(staged);
+  const StoredPartition partition =
+      known == existing_.end() ? StoredPartition{staged} : known->second;
+  Delivery delivery{PartitionDirectory(table_.location, partition.name, partition.storage),
+                    partition.name};
+  if (known == existing_.end()) added->push_back(partition);
+  const std::string from = PartitionDirectory(fs::JoinPath(staging_, "new"), staged);
+  if (absl::IsNotFound(context_.environment.fs.Stat(from).status())) return delivery;
+  SKEP_ASSIGN_OR_RETURN(const auto files, table::ListVisibleFiles(context_.environment.fs, from));
+  for (const std::string& file : files) {
+    const std::string path = fs::JoinPath(from, file);
+    SKEP_ASSIGN_OR_RETURN(const auto info, context_.environment.fs.Stat(path));
+    if (info.size > 0) delivery.files.push_back(path);  // an empty base has an empty file
+  }
+  const client::TableInfo as = client::AsStoredIn(table_, partition.storage);
+  if (!delivery.files.empty() && written_as_ &&
+      (as.format != written_as_->format || as.properties != written_as_->properties))
+    return MayNotWrite(
+        table_, Printable(staged) + " has a format of its own; name it in the PARTITION clause");
+  return delivery;
+}
+
+void TableOutput::WarnOfFilesIn(const std::vector<StoredPartition>& added) const {
+  for (const StoredPartition& one : added) {
+    const std::string directory = PartitionDirectory(table_.location, one.name);
+    const auto files = table::ListVisibleFiles(context_.environment.fs, directory);
+    if (files.ok() && !files->empty())
+      context_.environment.warn(
+          Printable("the new partition also has the rows of the files that were in " + directory));
+  }
+}
+
+absl::Status TableOutput::FindExistingPartitions() {
+  SKEP_ASSIGN_OR_RETURN(auto partitions, context_.MatchStoredPartitions(table_, {}));
+  for (StoredPartition& one : partitions)
+    existing_.emplace(NormalizePartitionName(one.name, table_.schema.partition_columns), one);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<Delivery>> TableOutput::PlanDeliveries(
+    std::vector<StoredPartition>* added) const {
+  SKEP_ASSIGN_OR_RETURN(
+      std::vector<std::string> staged,
+      table::ListPartitionDirectories(
+          context_.environment.fs, fs::JoinPath(staging_, "new"), table_.schema.partition_columns));
+  if (partition_ && staged.empty()) staged = {*partition_};
+  std::vector<Delivery> deliveries;
+  std::vector<std::string> directories;
+  for (const std::string& partition : staged) {
+    SKEP_ASSIGN_OR_RETURN(deliveries.emplace_back(), DeliveryOf(partition, added));
+    directories.push_back(deliveries.back().directory);
+    for (const auto& [name, other] : existing_) {
+      if (name == partition || other.storage.location.empty()) continue;
+      if (!fs::IsInside(directories.back(), other.storage.location)) continue;
+      return MayNotWrite(table_,
+                         Printable(directories.back() + " holds the files of " + other.name) +
+                             "; move them, or add the partition with a LOCATION");
+    }
+  }
+  SKEP_RETURN_IF_ERROR(
+      client::CheckWarehouse(context_.session(), context_.environment.fs, table_, directories));
+  return deliveries;
+}
+
+absl::Status TableOutput::Publish() {
+  std::vector<StoredPartition> added;
+  SKEP_ASSIGN_OR_RETURN(std::vector<Delivery> deliveries, PlanDeliveries(&added));
+  if (kind_ == client::WriteKind::kOverwrite) {
+    const auto directories = Transformed(deliveries, &Delivery::directory);
+    SKEP_ASSIGN_OR_RETURN(const auto readers, CheckMayReplace(context_, table_, directories));
+    for (const std::string& other : readers)
+      context_.environment.warn("the rows of " + other + " change too: it has the same files");
+  } else if (HasCatalogPartitions(table_.properties)) {
+    WarnOfFilesIn(added);
+  }
+  context_.wrote_external = true;
+  absl::Status status = RemoveOldFiles(deliveries);
+  if (status.ok()) {
+    status = Deliver(deliveries, added);
+  } else {
+    RestoreOldFiles().IgnoreError();  // if it fails, the write stays partly done
+  }
+  if (status.ok() || !is_partly_done_) return status;
+  return Annotate(
+      status,
+      "the write is partly done, and the other old and new files are in " + staging_ +
+          (table_.name.table.empty() ? "" : "; run MSCK REPAIR TABLE after this error"));
+}
+
+absl::Status TableOutput::Mark(const char* marker) {
+  // A directory without a table cannot be repaired, but only written again.
+  if (!table_.name.table.empty()) {
+    SKEP_RETURN_IF_ERROR(
+        fs::WriteSmallFile(context_.environment.fs, fs::JoinPath(staging_, marker), ""));
+  }
+  is_partly_done_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status TableOutput::Unmark() {
+  if (!is_partly_done_) return absl::OkStatus();
+  fs::FileSystem& fs = context_.environment.fs;
+  // The first one alone would have a finished write undone.
+  for (const char* marker : {client::kRemovingMarker, client::kAddingMarker}) {
+    SKEP_RETURN_IF_ERROR(fs.RemoveFile(fs::JoinPath(staging_, marker)));
+    SKEP_RETURN_IF_ERROR(fs.SyncDirectory(staging_));
+  }
+  is_partly_done_ = false;
+  return absl::OkStatus();
+}
+
+absl::Status TableOutput::RemoveOldFiles(const std::vector<Delivery>& deliveries) {
+  if (kind_ != client::WriteKind::kOverwrite) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(Mark(client::kRemovingMarker));
+  for (const Delivery& one : deliveries) {
+    const std::string aside = PartitionDirectory(fs::JoinPath(staging_, "old"), one.partition);
+    SKEP_RETURN_IF_ERROR(MoveOut(context_, one.directory, aside, table_.name.table.empty()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableOutput::RestoreOldFiles() {
+  fs::FileSystem& fs = context_.environment.fs;
+  const std::string old = fs::JoinPath(staging_, "old");
+  if (absl::IsNotFound(fs.Stat(old).status())) return Unmark();
+  const std::vector<Column>& keys = table_.schema.partition_columns;
+  SKEP_ASSIGN_OR_RETURN(const auto names,
+                        table::ListPartitionDirectories(fs, old, keys, /*skip_others=*/true));
+  for (const std::string& name : names) {
+    const auto known = existing_.find(NormalizePartitionName(name, keys));
+    const auto storage = known == existing_.end() ? PartitionStorage() : known->second.storage;
+    SKEP_RETURN_IF_ERROR(MoveBack(
+        fs, PartitionDirectory(old, name), PartitionDirectory(table_.location, name, storage)));
+  }
+  return Unmark();
+}
+
+absl::Status TableOutput::Deliver(std::vector<Delivery>& deliveries,
+                                  const std::vector<StoredPartition>& added) {
+  fs::FileSystem& fs = context_.environment.fs;
+  const bool replace = kind_ == client::WriteKind::kOverwrite;
+  size_t files = 0;
+  for (const Delivery& one : deliveries) files += one.files.size();
+  // One file arrives whole or not at all.
+  if (replace || files > 1) SKEP_RETURN_IF_ERROR(Mark(client::kAddingMarker));
+  const auto has_moved = [this](const Delivery& one) {
+    return !one.files.empty() && !fs::IsInside(staging_, one.files.front());
+  };
+  for (Delivery& one : deliveries) {
+    absl::Status moved = MoveIn(fs, one);
+    if (moved.ok()) continue;
+    const bool is_refused = ReasonOf(moved) == ErrorReason::kStorageUnwritable;
+    if (is_refused && !replace && std::ranges::none_of(deliveries, has_moved))
+      Unmark().IgnoreError();  // nothing has changed
+    return moved;
+  }
+  SKEP_RETURN_IF_ERROR(TellServer(context_, table_, added, deliveries, replace));
+  return Unmark();
+}
+
+absl::Status TableOutput::Recover(Context& context,
+                                  const client::TableInfo& table,
+                                  const client::UnfinishedWrite& write) {
+  fs::FileSystem& fs = context.environment.fs;
+  TableOutput output(context, table, client::WriteKind::kInsert, std::nullopt);
+  output.staging_ = write.staging;
+  output.is_partly_done_ = true;
+  SKEP_RETURN_IF_ERROR(output.FindExistingPartitions());
+  std::vector<StoredPartition> added;
+  SKEP_ASSIGN_OR_RETURN(std::vector<Delivery> deliveries, output.PlanDeliveries(&added));
+  if (!write.is_adding) return output.RestoreOldFiles();
+  for (Delivery& one : deliveries) {
+    SKEP_RETURN_IF_ERROR(CheckNotHalfMoved(fs, one));
+    SKEP_RETURN_IF_ERROR(MoveIn(fs, one));
+  }
+  const bool replaced = fs.Stat(fs::JoinPath(write.staging, client::kRemovingMarker)).ok();
+  SKEP_RETURN_IF_ERROR(TellServer(context, table, added, deliveries, replaced));
+  return output.Unmark();
+}
+
+absl::Status TableOutput::CreateEmptyPartition() {
+  SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(table_));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> all, core->ListPartitions(table_.name));
+  const auto is_it = [&](const std::string& name) {
+    return NormalizePartitionName(name, table_.schema.partition_columns) == *partition_;
+  };
+  if (std::ranges::any_of(all, is_it)) return absl::OkStatus();
+  return client::CreatePartitions(*core, context_.environment.fs, table_, {*partition_});
+}
+
+absl::StatusOr<client::WriteResult> TableOutput::Finish(
+    const std::function<absl::Status()>& before_move) {
+  SKEP_ASSIGN_OR_RETURN(client::WriteResult result, statement_->Finish());
+  if (table_.kind == TableKind::kExternal) {
+    if (before_move) SKEP_RETURN_IF_ERROR(before_move());
+    SKEP_RETURN_IF_ERROR(Publish());
+  } else if (partition_ && table_.partitioned() && kind_ == client::WriteKind::kInsert &&
+             result.partitions.empty()) {
+    SKEP_RETURN_IF_ERROR(CreateEmptyPartition());
+  }
+  return result;
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,40 @@
+// TRUNCATE.
+
+#include "client/sql/statements/statements.h"
+#include "client/sql/statements/writes/table_output.h"
+#include "client/sql/statements/writes/write_locks.h"
+#include "storage/base/counted.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/file_ownership.h"
+
+namespace skep::sql {
+
+absl::Status Truncate(Context& context) {
+  Parser& parser = context.parser;
+  parser.Try("TABLE");
+  const Name name = parser.TakeName();
+  const std::vector<PartitionTerm> terms = parser.TakePartitionFilter();
+  const bool force = parser.Try("FORCE");
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockTable(context, {name, true, terms}));
+  if (table.kind == TableKind::kExternal && !OwnsFiles(table) && !force) {
+    return parser.ErrorAt(name.offset,
+                          table.name.ToString() +
+                              " is external, and does not own its files; add FORCE to delete them",
+                          ErrorReason::kOperationNotAllowed);
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
+  core->RequireCurrentRows(table.name);
+  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
+                        context.MatchPartitions(table, terms));
+  if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);
+  SKEP_ASSIGN_OR_RETURN(const auto output,
+                        TableOutput::Open(context, table, client::WriteKind::kOverwrite));
+  for (const std::string& partition : partitions)
+    SKEP_RETURN_IF_ERROR(output->statement().Truncate(partition));
+  context.message =
+      "truncated " +
+      (table.partitioned() ? Counted(std::ssize(partitions), "partition") : table.name.ToString());
+  return output->Finish().status();
+}
+
+}  // namespace skep::sql

@@ -1,0 +1,68 @@
+// The rules that involve several settings.
+
+#include <algorithm>
+#include <set>
+
+#include "server/daemon/config/setting_table.h"
+#include "storage/base/endpoint.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::daemon {
+namespace {
+
+// A setting that would silently not protect anything is an error.
+void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
+  const Settings::Tls& tls = settings.tls;
+  if (tls.key_file.empty() && !tls.cert_file.empty())
+    broken->push_back({"tls.cert_file", "set together with tls.key_file"});
+  if (tls.cert_file.empty() && !tls.key_file.empty())
+    broken->push_back({"tls.key_file", "set together with tls.cert_file"});
+  if (tls.cert_file.empty() && !tls.client_ca_file.empty())
+    broken->push_back({"tls.client_ca_file", "set together with tls.cert_file and tls.key_file"});
+  if (settings.auth.enabled && !settings.thrift.listen.empty() && tls.client_ca_file.empty() &&
+      settings.thrift.keytab.empty()) {
+    broken->push_back({"thrift.listen",
+                       "empty, or used with tls.client_ca_file or thrift.keytab, when auth.enabled "
+                       "is set: Thrift clients authenticate with certificates or Kerberos"});
+  }
+  if (!settings.delegation.proxies.empty() && settings.thrift.keytab.empty())
+    broken->push_back({"delegation.proxies", "set together with thrift.keytab"});
+  if (!settings.auth.enabled && settings.auth != Settings::Auth())
+    broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
+  if (settings.auth.enabled && tls.cert_file.empty() &&
+      !std::ranges::all_of(settings.server.listen, IsLocalEndpoint)) {
+    broken->push_back({"server.listen",
+                       "only Unix sockets and loopback addresses when auth.enabled is set without "
+                       "tls.cert_file, so that tokens are not sent unencrypted"});
+  }
+}
+
+}  // namespace
+
+std::vector<BrokenRule> CheckTogether(const Settings& settings) {
+  std::vector<BrokenRule> broken;
+  if (settings.server.listen.empty()) broken.push_back({"server.listen", "at least one endpoint"});
+  const std::set<std::string> endpoints(settings.server.listen.begin(),
+                                        settings.server.listen.end());
+  if (endpoints.size() != settings.server.listen.size()) {
+    broken.push_back({"server.listen", "each endpoint once"});
+  }
+  if (settings.server.max_in_flight_per_client > settings.server.max_in_flight) {
+    broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
+  }
+  CheckSecurity(settings, &broken);
+  const auto& roots = settings.warehouse.roots;
+  for (size_t i = 0; i < roots.size(); ++i) {
+    if (fs::IsInside(roots[i], settings.store.path)) {
+      broken.push_back({"store.path", "outside the warehouse (it is inside " + roots[i] + ")"});
+    }
+    for (size_t j = 0; j < roots.size(); ++j) {
+      if (i != j && fs::IsInside(roots[i], roots[j])) {
+        broken.push_back({"warehouse.roots", roots[j] + " is inside " + roots[i]});
+      }
+    }
+  }
+  return broken;
+}
+
+}  // namespace skep::daemon
