@@ -20,7 +20,7 @@ absl::StatusOr<Properties> CheckStoredColumns(Transaction& txn,
   fs::UriFileSystem file_system;
   SKEP_ASSIGN_OR_RETURN(const auto scan,
                         SnapshotScan::Open(txn.core(), file_system, table.name, {}));
-  table::StoredColumnCheck check(file_system, table, changed, table.trino_readers);
+  table::StoredColumnCheck check(file_system, table, changed, table.trino);
   SKEP_RETURN_IF_ERROR(scan->ForEachPartition([&](const std::string&, const table::Scan& files) {
     return check.CheckFiles(files, scan->current().storage);
   }));

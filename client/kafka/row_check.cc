@@ -100,7 +100,7 @@ absl::Status RowCheck::TryWriting(const format::BatchPtr& rows) const {
                                                     .schema = info_.schema,
                                                     .properties = info_.properties,
                                                     .write_id = WriteId(1),
-                                                    .trino_readers = info_.trino_readers,
+                                                    .trino = info_.trino,
                                                     .sort_memory = INT64_MAX,
                                                     .max_open_files = 0});
   SKEP_RETURN_IF_ERROR(OfRowOrSetup(writer.status()));

@@ -5,12 +5,13 @@
 #include "skep/table.h"
 #include "storage/model/root_marker.h"
 #include "storage/model/rows.h"
+#include "storage/model/trino_mode.h"
 
 namespace skep::client {
 
 // A table's row, as far as the server sends it, and what a client knows beside it. Value type.
 struct TableInfo : TableRow {
-  bool trino_readers = false;  // the server also serves Trino
+  TrinoMode trino = {};
   std::vector<TableName> materialized_views = {};  // last built from it
   bool temporary = false;                          // known only to one SQL connection
   RootMarker root_marker = {};                     // known only in a transaction

@@ -96,7 +96,7 @@ std::vector<ColumnSpec> ColumnSpecsOf(const std::vector<Column>& columns) {
 absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   SKEP_ASSIGN_OR_RETURN(TableRow row, wire::FromProto(from));
   TableInfo info{std::move(row)};
-  info.trino_readers = from.trino_readers();
+  info.trino.enabled = from.trino_readers();
   info.root_marker = wire::FromProto(from.root_marker());
   info.outside_roots = from.outside_roots();
   for (const v1::TableName& name : from.materialized_views())
@@ -117,7 +117,7 @@ absl::StatusOr<TableDescription> TableDescriptionFromProto(const v1::Table& from
   description.properties = std::move(info.properties);
   description.bucket_columns = std::move(info.schema.bucketing.columns);
   description.bucket_count = info.schema.bucketing.count;
-  description.trino_readers = info.trino_readers;
+  description.trino_readers = info.trino.enabled;
   description.view = std::move(info.view);
   description.statistics = std::move(info.statistics);
   description.constraints = std::move(info.constraints);

@@ -59,7 +59,7 @@ std::string EncodeTicket(const WriteStatement& write,
   json["bucketColumns"] = write.table.schema.bucketing.columns;
   json["buckets"] = write.table.schema.bucketing.count;
   json["constraints"] = EncodeCatalogValue(write.table.constraints);
-  json["trinoReaders"] = write.table.trino_readers;
+  json["trinoReaders"] = write.table.trino.enabled;
   json["staging"] = staging;
   json["writeId"] = write.write_id.value();
   json["user"] = user;
@@ -72,7 +72,7 @@ absl::Status DecodeTicket(std::string_view ticket, WriteStatement* write, std::s
     SKEP_ASSIGN_OR_RETURN(write->table, TableFromJson(json));
     json.at("bucketColumns").get_to(write->table.schema.bucketing.columns);
     json.at("buckets").get_to(write->table.schema.bucketing.count);
-    json.at("trinoReaders").get_to(write->table.trino_readers);
+    json.at("trinoReaders").get_to(write->table.trino.enabled);
     json.at("staging").get_to(write->table.location);
     json.at("user").get_to(*user);
     write->write_id = WriteId(json.at("writeId").get<int64_t>());

@@ -124,7 +124,7 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
                             .partitions = std::move(existing),
                             .overwrite = kind_ == WriteKind::kOverwrite,
                             .batch = options_.batch,
-                            .trino_readers = table.trino_readers,
+                            .trino = table.trino,
                             .sort_memory = options_.memory / 3,
                             .file_memory = static_cast<uint64_t>(options_.memory / 3 * 2),
                             .own_bucket = options_.own_bucket};

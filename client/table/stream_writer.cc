@@ -69,7 +69,7 @@ class StreamWriter::Impl {
         // its side files.
         may_batch_(table.kind == TableKindName(TableKind::kFullAcid) &&
                    !IsSorted(table.properties) && !fs::IsUri(table.location) &&
-                   !table.trino_readers),
+                   !TrinoMode{table.trino_readers}.avoids_transaction_batches()),
         size_(may_batch_ ? std::max(1, options_.batch_size) : 1) {
     const auto stored = table.properties.find(SourcePositionKey(options_.source));
     if (stored != table.properties.end()) position_ = stored->second;

@@ -10,6 +10,10 @@
 namespace skep::daemon {
 namespace {
 
+TrinoMode TrinoModeOf(const Settings& settings) {
+  return {!settings.thrift.listen.empty() && settings.thrift.serve_trino};
+}
+
 state::Options StateOptions(const Settings& settings) {
   state::Options options;
   options.txn_timeout = settings.txn.timeout;
@@ -29,7 +33,8 @@ state::Options StateOptions(const Settings& settings) {
   options.clean_retries = settings.cleaner.retry_max;
   options.naming =
       settings.compactor.naming == "hive3" ? OutputNaming::kHive3 : OutputNaming::kHive4;
-  options.serves_trino = !settings.thrift.listen.empty();
+  options.serves_thrift = !settings.thrift.listen.empty();
+  options.trino = TrinoModeOf(settings);
   options.pool_timeout = settings.compactor.pool_timeout;
   if (!settings.thrift.listen.empty())
     options.notifications = {settings.notifications.retention, settings.notifications.max_size};
@@ -59,7 +64,7 @@ std::chrono::milliseconds SweepInterval(const Settings& settings) {
 
 duties::InitiatorRules ServerRulesOf(const Settings& settings) {
   duties::InitiatorRules rules = InitiatorRulesOf(settings);
-  rules.serves_trino = !settings.thrift.listen.empty();
+  rules.trino = TrinoModeOf(settings);
   return rules;
 }
 
@@ -104,7 +109,8 @@ thrift::Environment ThriftEnvironmentOf(const Settings& settings,
            settings.delegation.max_lifetime,
            {fs::ParentPath(settings.store.path), BackupDirectoryOf(settings)}},
           settings.notifications.format == "gzip",
-          settings.thrift.catalog_aliases};
+          settings.thrift.catalog_aliases,
+          TrinoModeOf(settings)};
 }
 
 }  // namespace skep::daemon

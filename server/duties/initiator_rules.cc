@@ -142,7 +142,7 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(const compact::Sizes sizes, compact::MeasureSelection(fs, dir, selection));
   outlook.facts = compact::FactsOf(selection, sizes);
   std::optional<compact::TrinoMisread> misread;
-  if (rules.serves_trino) {
+  if (rules.trino.compacts_misread_partitions()) {
     SKEP_ASSIGN_OR_RETURN(misread,
                           compact::FindTrinoMisread(fs, dir, *listing, write_ids, visibility));
   }

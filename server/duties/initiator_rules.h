@@ -17,6 +17,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/model/rows.h"
 #include "storage/model/snapshot.h"
+#include "storage/model/trino_mode.h"
 
 namespace skep::duties {
 
@@ -32,7 +33,7 @@ struct InitiatorRules {
   // More aborted writes on disk than this, or one older than this, start a compaction (IN-2).
   int64_t aborted_count = 1000;
   std::chrono::milliseconds aborted_age = std::chrono::hours(12);  // zero: off
-  bool serves_trino = false;  // what Trino would misread is compacted, whatever the thresholds say
+  TrinoMode trino = {};
 };
 
 // Why the initiator leaves an object alone.

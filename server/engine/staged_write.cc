@@ -238,7 +238,7 @@ absl::StatusOr<v1::BeginWriteResponse> BeginWrite(const EngineCall& call,
   response.set_marker(table::kOpenMarker);
   response.set_format(wire::ToProto(write.format()));
   const std::string stored_as = PropertyIgnoreCase(properties, format::kParquetTimestampProperty);
-  response.set_int96_timestamps(stored_as.empty() ? !write.table.trino_readers
+  response.set_int96_timestamps(stored_as.empty() ? !write.table.trino.writes_int64_timestamps()
                                                   : AsciiEqualsIgnoreCase(stored_as, "int96"));
   v1::BeginWriteResponse::OrcOptions& orc = *response.mutable_orc();
   orc.set_compression(std::string(orc::CompressionName(options.compression)));

@@ -13,6 +13,7 @@
 #include "server/state/events.h"
 #include "server/state/notifications/notification_log.h"
 #include "storage/model/stored_state.h"
+#include "storage/model/trino_mode.h"
 
 namespace skep::state {
 
@@ -37,7 +38,8 @@ struct Options {
   // Passes that leave something after the first one, until an entry is given up (RB-1).
   int64_t clean_retries = 5;
   OutputNaming naming = OutputNaming::kHive4;  // for tables without skep.compaction.naming
-  bool serves_trino = false;                   // kTrino replaces kHive4
+  bool serves_thrift = false;
+  TrinoMode trino = {};
   // After this wait, workers of the default pool take requests of any pool.
   std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
   // The setting cleaner.trash_retention, which a reload may change.

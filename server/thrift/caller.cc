@@ -37,6 +37,12 @@ void Caller::NoteOpened(TxnId txn, Text user) {
   if (reader_ == Reader::kHive) shared_.hive_transactions.Add(txn.value(), user);
 }
 
+void Caller::CheckReaderIsServed(const TableName& table) const {
+  if (reader_ == Reader::kHive || environment().trino.admits_trino()) return;
+  Unsupported("let Trino, or another client than Hive, read " + table.ToString(),
+              "set thrift.serve_trino = true, and restart skepd");
+}
+
 // HiveServer2 3.1 may reconnect between flushCache and open_txns, but then plans the statement on
 // that connection. Spark opens no transactions, and Trino takes a new connection for each call.
 void Caller::NoteLookupInCatalog() {

@@ -64,6 +64,8 @@ class Caller {
   void set_user(Text user) { user_ = user; }
   // Only Hive's own client makes certain calls. Any other is taken for Trino.
   void MarkAsHive() { reader_ = Reader::kHive; }
+  // Before it is given the write ids of a transactional table.
+  void CheckReaderIsServed(const TableName& table) const;
   void UseTransaction(int64_t txn) {
     if (shared_.hive_transactions.UserOf(txn)) MarkAsHive();
   }

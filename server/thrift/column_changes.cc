@@ -34,7 +34,7 @@ Properties CheckFiles(Caller& caller,
   const state::TableView view =
       Check(caller.Read([&](const state::State& state) { return state.catalog().View(row.id); }));
   TablePartitions partitions(caller, catalog);
-  table::StoredColumnCheck check(environment.fs, row, change, /*trino_readers=*/true);
+  table::StoredColumnCheck check(environment.fs, row, change, environment.trino);
   for (const auto& [name, storage] : row.schema.partition_columns.empty()
                                          ? std::vector<StoredPartition>(1)
                                          : partitions.Find(partitions.Names({}))) {

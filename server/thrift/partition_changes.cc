@@ -213,8 +213,7 @@ void TablePartitions::WriteEmptyBases(const Strings& names, WriteId write_id, bo
        .properties = table_.properties,
        .write_id = write_id,
        .partitions = table_.schema.partition_columns.empty() ? Strings() : names,
-       .overwrite = true,
-       .trino_readers = true}));
+       .overwrite = true}));
   for (Text name : names) Check(drops ? writer->MarkDropped(name) : writer->Truncate(name));
   Check(writer->Close());
 }

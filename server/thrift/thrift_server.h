@@ -16,6 +16,7 @@
 #include "server/thrift/tokens/token_rules.h"
 #include "storage/base/clock.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/trino_mode.h"
 
 namespace apache::thrift::server {
 class TThreadedServer;
@@ -36,6 +37,7 @@ struct Environment {
   TokenRules tokens;
   bool gzip_events = false;
   std::vector<std::string> catalog_aliases = {};  // in lower case
+  TrinoMode trino = {};
 
   std::string DefaultLocationOf(const std::string& database) const {
     return roots.empty() ? "" : fs::JoinPath(roots.front(), database + ".db");

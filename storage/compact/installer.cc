@@ -61,13 +61,14 @@ class InPlaceInstaller final : public Installer {
 
   absl::Status CheckFileCount(size_t files) const override {
     if (request_.naming != OutputNaming::kTrino || files <= 1) return absl::OkStatus();
-    return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("{} is on S3, where Trino would read an output of {} files before "
-                                 "it is complete; compact it with thrift.listen off, or copy the "
-                                 "rows into a table without buckets",
-                                 Printable(target_dir_),
-                                 files),
-                     {{"what", "output of several files"}, {"path", target_dir_}});
+    return MakeError(
+        ErrorReason::kNotSupported,
+        fmt::format("{} is on S3, where Trino would read an output of {} files before "
+                    "it is complete; compact it with thrift.serve_trino off, or copy the "
+                    "rows into a table without buckets",
+                    Printable(target_dir_),
+                    files),
+        {{"what", "output of several files"}, {"path", target_dir_}});
   }
 
   absl::Status Begin(bool needs_scratch) override {

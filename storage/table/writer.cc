@@ -142,7 +142,7 @@ StatementWriter::~StatementWriter() = default;
 absl::StatusOr<std::unique_ptr<StatementWriter>> StatementWriter::Open(fs::FileSystem& fs,
                                                                        WriteTarget target) {
   SKEP_RETURN_IF_ERROR(CheckTarget(target));
-  if (target.trino_readers &&
+  if (target.trino.writes_int64_timestamps() &&
       PropertyIgnoreCase(target.properties, format::kParquetTimestampProperty).empty()) {
     target.properties[std::string(format::kParquetTimestampProperty)] = "int64";
   }
@@ -255,7 +255,8 @@ std::map<int64_t, std::vector<int64_t>> StatementWriter::RowsByFile(
 absl::Status StatementWriter::WriteRows(const std::shared_ptr<arrow::RecordBatch>& rows,
                                         const Routes& routes) {
   if (sort_keys_) SKEP_RETURN_IF_ERROR(Annotate(sort_keys_->status(), target_.name.ToString()));
-  if (target_.trino_readers) SKEP_RETURN_IF_ERROR(CheckTrinoReadsValues(target_.format, *rows));
+  if (target_.trino.refuses_misread_values())
+    SKEP_RETURN_IF_ERROR(CheckTrinoReadsValues(target_.format, *rows));
   SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
   std::vector<int64_t> deferred;
   std::vector<int64_t> deferred_files;

@@ -23,6 +23,7 @@
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 #include "storage/model/table.h"
+#include "storage/model/trino_mode.h"
 #include "storage/table/record/checksumming_file_system.h"
 #include "storage/table/rows/row_sorter.h"
 #include "storage/table/staged_files.h"
@@ -59,7 +60,7 @@ struct WriteTarget {
   // Only for inserts into an unsorted full-ACID table. It must have at least two ids.
   std::optional<WriteIdBatch> batch;
   // Trino reads the table, so timestamps are stored in a form that it reads, or refused.
-  bool trino_readers = false;
+  TrinoMode trino = {};
   // Rows that wait to be written are spilled to files once they take this much memory.
   int64_t sort_memory = 128 << 20;
   // The data files that are written as their rows arrive. In a batch each has a side file open too.

@@ -148,6 +148,18 @@ class Concurrency(TablesTest):
         self.assert_both_read(table, [[k, 10, k % 2] for k in range(1, 5)])
 
 
+class ConcurrencyWithoutTrino(Concurrency):
+    daemon_options = ("--thrift.serve-trino", "false")
+
+    def test_hive_reads_and_changes_a_stream_and_its_rebalance(self):
+        table = self.new_table()
+        self.insert(table, [{"k": k, "v": 0} for k in range(4)], "--commit-every=1", "--batch-size=10")
+        self.assert_both_read(table, [[k, 0] for k in range(4)])
+        self.compact(table, "rebalance", "--buckets", "2")
+        self.sql(f"DELETE FROM {table} WHERE k % 2 = 1")
+        self.assert_both_read(table, [[0, 0], [2, 0]])
+
+
 class Definitions(TablesTest):
     def described(self, what):
         """The words of a DESCRIBE, with one space between them."""

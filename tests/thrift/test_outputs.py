@@ -17,7 +17,7 @@ class OnAFilesystem(EndpointTest):
         self.ctl("sql", f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
         self.compact(table, "minor")
         self.assertEqual(self.data_files(self.location(table)), ["delta_0000001_0000002/bucket_00000"])
-        self.fails("thrift.listen", "compact", table, "--type", "rebalance")
+        self.fails("thrift.serve_trino", "compact", table, "--type", "rebalance")
 
     def test_no_delta_mixes_writes_that_an_open_query_sees_with_later_ones(self):
         client, table = self.connect(), self.create("k int")
@@ -106,3 +106,18 @@ class OnS3(RemoteTest, EndpointTest):
         (entry,) = json.loads(self.ctl("show", "compactions", table, "--json"))["compactions"]
         self.assertRegex(json.dumps(entry), "REFUSED.*output of 2 files")
         self.assertEqual(len(self.entries(table)), 2)
+
+
+class WithoutTrino(EndpointTest):
+    daemon_options = ("--thrift.serve-trino", "false")
+
+    def test_a_rebalance_works_and_only_hive_reads(self):
+        client, table = self.connect(), self.create("k int")
+        self.ctl("sql", f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
+        self.compact(table, "rebalance", "--buckets", "2")
+        self.assertRegex(self.data_files(self.location(table))[-1], r"base_\d+_v\d+/bucket_00001")
+        request = hive.GetValidWriteIdsRequest([table])
+        with self.assertRaisesRegex(hive.MetaException, "set thrift.serve_trino = true"):
+            client.get_valid_write_ids(request)
+        client.flushCache()
+        self.assertEqual(client.get_valid_write_ids(request).tblValidWriteIds[0].writeIdHighWaterMark, 2)

@@ -123,7 +123,7 @@ bool TableCopy::excludes_readers() const {
     return std::ranges::any_of(plan.directories, &PlannedDirectory::is_output);
   };
   return table.name != source_.name || table.schema != source_.schema ||
-         (table.trino_readers && std::ranges::any_of(plans_, has_output));
+         (table.trino.outputs_are_read_early() && std::ranges::any_of(plans_, has_output));
 }
 
 absl::Status TableCopy::Fill(const std::string& similar) {
@@ -190,7 +190,7 @@ absl::StatusOr<v1::ReplicaChange> TableCopy::Change() const {
     wire::ToProto(record.files, record.checksums, partition.mutable_files());
     partition.set_replaced_up_to(plan.replaced_up_to.value());
     partition.set_dropped(plan.dropped);
-    if (plan.mixes_writes && replica_ && replica_->table.trino_readers)
+    if (plan.mixes_writes && replica_ && replica_->table.trino.outputs_are_read_early())
       change.set_outdates_snapshots(true);
   }
   return change;

@@ -83,6 +83,11 @@ void AddThriftKeys(std::vector<Setting>* table) {
       "Other names for the one catalog, hive, such as spark. They all have the same tables.",
       [](Settings& s) -> auto& { return s.thrift.catalog_aliases; },
       ReadCatalogAlias));
+  table->push_back(BooleanKey("thrift.serve_trino",
+                              "true",
+                              "Write transactional tables so that Trino reads them correctly; "
+                              "false: refuse Trino those tables.",
+                              [](Settings& s) -> auto& { return s.thrift.serve_trino; }));
   table->push_back(ListKey(
       "delegation.proxies",
       {},

@@ -43,6 +43,7 @@ struct Settings {
     int64_t max_copy = 0;
     std::string keytab;
     std::vector<std::string> catalog_aliases;
+    bool serve_trino = false;
   } thrift;
   struct Delegation {
     std::vector<std::string> proxies;  // PROXY:USER

@@ -67,7 +67,7 @@ void ToProto(const state::TableInfo& from, v1::Table* to) {
   ToProto(from.row, to);
   to->set_partition_count(from.partitions);
   to->set_open_write_id_count(from.open_write_ids);
-  to->set_trino_readers(from.trino_readers);
+  to->set_trino_readers(from.trino.enabled);
   for (const TableName& view : from.materialized_views) ToProto(view, to->add_materialized_views());
   ToProto(state::WithLegacyProperties(from.row, from.materialized_views), to->mutable_properties());
 }

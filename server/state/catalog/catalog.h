@@ -10,6 +10,7 @@
 
 #include "server/state/notifications/notification.h"
 #include "server/state/state.h"
+#include "storage/model/trino_mode.h"
 
 namespace skep::state {
 
@@ -91,7 +92,7 @@ struct TableInfo {
   TableRow row;
   int64_t partitions = 0;
   int64_t open_write_ids = 0;
-  bool trino_readers = false;
+  TrinoMode trino = {};
   std::vector<TableName> materialized_views = {};  // last built from it
   bool has_partition_storage = false;              // its partitions are not all read alike
 };

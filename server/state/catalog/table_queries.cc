@@ -80,7 +80,7 @@ TableInfo State::Impl::InfoOf(const TableRow& row) const {
       row,
       std::ssize(registry.Partitions(row.id)) - std::ssize(registry.DroppedPartitions(row.id)),
       write_ids.open_count(row.id),
-      options.serves_trino,
+      options.trino,
       registry.ViewsOf(row.id)};
   info.row.constraints = LiveConstraints(registry, row);
   info.has_partition_storage = !IsTransactional(row.kind) &&

@@ -24,7 +24,7 @@ absl::StatusOr<ViewLockAnswer> Views::LockView(const LockViewRebuild& command,
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(command.txn, now, unit));
   // Hive 3, which comes through the metastore endpoint, has no types of transactions.
-  const bool may_be_hive_3 = s.options.serves_trino && txn->row.type == TxnType::kDefault;
+  const bool may_be_hive_3 = s.options.serves_thrift && txn->row.type == TxnType::kDefault;
   if (txn->row.type != TxnType::kMaterializedViewRebuild && !may_be_hive_3) {
     return TxnMayNot(
         command.txn,

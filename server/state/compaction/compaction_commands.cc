@@ -42,11 +42,11 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
                        "rebalance",
                        "it is bucketed, so a hash decides each row's file; use a major compaction");
   }
-  if (options.serves_trino) {
+  if (options.trino.outputs_are_read_early()) {
     return TableMayNot(table.name,
                        "rebalance",
                        "Trino would see the new row ids before the commit; use a major compaction, "
-                       "or turn thrift.listen off for the rebalance");
+                       "or turn thrift.serve_trino off for the rebalance");
   }
   if (NamingOf(table, options) == OutputNaming::kHive3) {
     return TableMayNot(table.name,
@@ -164,7 +164,7 @@ bool DeltaWouldShowLaterWrites(const State::Impl& s,
   CommitSeq oldest = seq;
   if (table.kind == TableKind::kInsertOnly) {
     oldest = s.live.OldestIn(table.created_seq, seq);
-  } else if (s.options.serves_trino) {
+  } else if (s.options.trino.outputs_are_read_early()) {
     for (const TxnId id : s.pins.Of(table.id, table.name.database, seq)) {
       const OpenTxn* txn = s.txns.Find(id);
       if (txn == nullptr || txn->row.snapshot_seq < table.created_seq) continue;

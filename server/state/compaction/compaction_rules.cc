@@ -104,7 +104,7 @@ OutputNaming NamingOf(const TableRow& table, const Options& options) {
   const bool hive4 = AsciiEqualsIgnoreCase(TrimBlanks(property), "hive4") ||
                      options.naming == OutputNaming::kHive4;
   if (!hive4) return options.naming;
-  return options.serves_trino ? OutputNaming::kTrino : OutputNaming::kHive4;
+  return options.trino.outputs_are_read_early() ? OutputNaming::kTrino : OutputNaming::kHive4;
 }
 
 std::string CanonicalPool(std::string_view pool) {

@@ -17,7 +17,8 @@ class HiveClients {
 
   // -- for Hive's protocol, in which a call does not name its transaction (hive_lists.cc)
   // The table's newest write ids, as far as `txns` counts their transactions as valid. Needs
-  // Options::serves_trino. Errors: kSnapshotTooOld for a list that is older than the known commits.
+  // Options::serves_thrift. Errors: kSnapshotTooOld for a list that is older than the known
+  // commits.
   absl::StatusOr<WriteIdSnapshot> WriteIdsUnder(TableId table, const ValidIds& txns) const;
   // The open transaction that has this write id, or none.
   TxnId WriterOf(TableId table, WriteId id) const;

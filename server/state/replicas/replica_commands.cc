@@ -298,7 +298,7 @@ class ReplicaCommit {
                            .user = txn_.client->user,
                            .op = VersionOp::kReplicate},
                           unit_.effects());
-    if (s_.options.serves_trino) RememberForHive(id, committed);
+    if (s_.options.serves_thrift) RememberForHive(id, committed);
   }
 
   // Hive's clients ask for the write ids that a list of transactions sees.

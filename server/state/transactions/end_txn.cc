@@ -109,7 +109,7 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
                       unit);
     if (!committed && registry.Find(table) != nullptr) changes.Record(table, "", unit.seq());
   }
-  if (committed && options.serves_trino) RememberCommit(*this, *txn, unit);
+  if (committed && options.serves_thrift) RememberCommit(*this, *txn, unit);
   if (!txn->components.empty()) unit.Add(EraseComponents{id});
   if (!committed) {
     for (const ComponentRow& component : txn->components.Rows(id)) {

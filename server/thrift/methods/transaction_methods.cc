@@ -158,6 +158,7 @@ void TransactionMethods::get_valid_write_ids(hive::GetValidWriteIdsResponse& res
   if (!given.validTxnList.empty()) txns = Check(ParseTxnList(given.validTxnList)).ids;
   for (Text text : given.fullTableNames) {
     const WriteIdSnapshot write_ids = WriteIdsOf(Check(ParseTableName(text)), txns);
+    if (!write_ids.table_id.is_none()) caller_.CheckReaderIsServed(write_ids.table);
     if (caller_.reader() == Reader::kTrino && !write_ids.table_id.is_none())
       Check(caller_.shared().read_guard.CheckWriteIds(write_ids));
     result.tblValidWriteIds.push_back(Check(hive::ToThrift(write_ids)));

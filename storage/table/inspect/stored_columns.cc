@@ -56,11 +56,11 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
 StoredColumnCheck::StoredColumnCheck(fs::FileSystem& fs,
                                      const TableRow& table,
                                      const ChangedColumns& changed,
-                                     bool trino_readers)
+                                     TrinoMode trino)
     : fs_(fs),
       defined_(table),
       changed_(changed),
-      trino_readers_(trino_readers),
+      trino_(trino),
       dropped_before_(DroppedColumnsOf(table.properties)) {}
 
 absl::Status StoredColumnCheck::UseStorage(const PartitionStorage& storage) {
@@ -150,7 +150,8 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
     const std::string source = after->SourceOf(i);
     const std::optional<size_t>& origin = changed_.origins[i];
     const HiveType& type = changed_.columns[i].type;
-    if (trino_readers_ && origin && !source.empty() && type != old_columns[*origin].type) {
+    if (trino_.refuses_misread_values() && origin && !source.empty() &&
+        type != old_columns[*origin].type) {
       const HiveType& old_type = std::ranges::find(stored, source, &Column::name)->type;
       if (TrinoMisreads(table_.format, old_type, type)) {
         return CannotAlter(table_.name,

@@ -11,6 +11,7 @@
 
 #include "storage/format/data_format.h"
 #include "storage/model/hive/column_matching.h"
+#include "storage/model/trino_mode.h"
 #include "storage/table/catalog/column_rules.h"
 #include "storage/table/scan.h"
 
@@ -23,7 +24,7 @@ class StoredColumnCheck {
   StoredColumnCheck(fs::FileSystem& fs,
                     const TableRow& table,
                     const ChangedColumns& changed,
-                    bool trino_readers);
+                    TrinoMode trino);
 
   // Checks the files of a partition. Errors: CannotAlter, and those of opening a file.
   absl::Status CheckFiles(const Scan& files, const PartitionStorage& storage);
@@ -41,7 +42,7 @@ class StoredColumnCheck {
   fs::FileSystem& fs_;
   const TableRow& defined_;
   const ChangedColumns& changed_;
-  const bool trino_readers_;
+  const TrinoMode trino_;
   const std::set<std::string> dropped_before_;
   std::set<std::string> dropped_;
   // These are for the files of the latest partition.
