@@ -56,7 +56,9 @@ std::string FormatDuration(std::chrono::milliseconds duration) {
   return FormatQuantity(duration.count(), kDurations);
 }
 
-std::optional<int64_t> ParseSize(std::string_view text) { return ParseQuantity(text, kSizes); }
+std::optional<int64_t> ParseSize(std::string_view text) {
+  return ParseDouble(TrimBlanks(text)) ? std::nullopt : ParseByteSize(text);
+}
 
 std::string FormatSize(int64_t bytes) { return FormatQuantity(bytes, kSizes); }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Durations and sizes as settings and properties spell them: a whole number and a unit.
+// Durations and sizes as settings and properties spell them: a number and a unit.
 
 #include <chrono>
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace skep {
 std::optional<std::chrono::milliseconds> ParseDuration(std::string_view text);
 std::string FormatDuration(std::chrono::milliseconds duration);
 
-// The units are B, KiB, MiB and GiB.
+// As ParseByteSize, but a number needs its unit.
 std::optional<int64_t> ParseSize(std::string_view text);
 std::string FormatSize(int64_t bytes);
 

@@ -139,7 +139,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashLimit& options) {
   if (!size && options.size != "none")
     return UsageError(
         "'" + Printable(options.size) +
-        "' is not a size; give a whole number of B, KiB, MiB or GiB, such as 200GiB, or none");
+        "' is not a size; give a number with a unit, such as 200GiB or 1.5TB, or none");
   v1::TrimTrashRequest request;
   request.set_limit_bytes(size.value_or(-1));
   if (size)

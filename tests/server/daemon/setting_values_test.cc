@@ -49,7 +49,8 @@ TEST(Durations, PrintInTheLargestUnitThatFits) {
 TEST(Sizes, HaveAUnit) {
   EXPECT_EQ(ParseSize("4MiB"), 4 << 20);
   EXPECT_EQ(ParseSize("512B"), 512);
-  for (const char* bad : {"4", "4MB", "4mib", "-4MiB", "MiB"})
+  EXPECT_EQ(ParseSize("1.5 MB"), 1'500'000);
+  for (const char* bad : {"4", "4XB", "-4MiB", "MiB"})
     EXPECT_FALSE(ParseSize(bad).has_value()) << bad;
   EXPECT_EQ(FormatSize(4 << 20), "4MiB");
   EXPECT_EQ(FormatSize(1000), "1000B");
