@@ -18,7 +18,7 @@ inline constexpr char kReplicaRunProperty[] = "_meta.skep.replica.run";
 // Begins the keys of the attachments in which a source notes where its replicas are.
 inline constexpr char kReplicaAttachment[] = "skep.replica.";
 inline constexpr char kPromotionAttachment[] = "skep.promotion";  // its value is a Promotion
-// Names the table that a failback has put aside for this one.
+// Names the table that a failback has put aside for this one, or a lost store's directory.
 inline constexpr char kAsideAttachment[] = "skep.aside";
 // A table that does not exist yet cannot be locked. So a replication locks a made-up database,
 // whose name is this and the real one's.

@@ -88,6 +88,7 @@ class Failback(ReplicaCase):
         report = json.loads(self.target.ctl(*self.command()))
         self.assertEqual(report["keptAside"][0]["ownWriteIds"], "1-2")
         self.assertIn("forgotten belongs to no table", report["warnings"][0])
+        self.assertIn("forgotten: it has had the rows", self.ctl("erase", f"{self.database}.forgotten", "--where", "true", "--dry-run"))
 
     def test_a_suspended_table_goes_aside_and_stops_expiring(self):
         self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d');

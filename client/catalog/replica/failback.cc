@@ -12,7 +12,6 @@
 #include "storage/base/text.h"
 #include "storage/compact/trash/past_scan.h"
 #include "storage/model/errors.h"
-#include "storage/model/file_ownership.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/replica_source.h"
@@ -135,7 +134,8 @@ class FailbackPlanner {
     if (is_first_site || !renames) return absl::OkStatus();
     return CannotFailBack("none of these tables on " + first_.impl().options().endpoint +
                           " was replicated to this server; give the promoted site with --endpoint, "
-                          "and the first site with --to");
+                          "and the first site with --to. If that site has imported them again, "
+                          "first rename them into another database");
   }
 
   absl::Status CheckMayGoAside(const TableInfo& table, const TableName& aside) const {
@@ -245,7 +245,7 @@ absl::Status NotePredecessors(Session& first,
           SetAttachment(first, copy.name, kAsideAttachment, former->aside.ToString()));
     } else if (std::ranges::count(tables, usual, &TableInfo::location) == 0 &&
                fs.Stat(usual).ok()) {
-      SKEP_RETURN_IF_ERROR(SetAttachment(first, copy.name, kMoveAttachment, usual));
+      SKEP_RETURN_IF_ERROR(SetAttachment(first, copy.name, kAsideAttachment, usual));
       plan.warnings.insert(usual +
                            " belongs to no table, and may have writes that only the first site "
                            "had; register it under another name to look");
@@ -286,9 +286,12 @@ absl::StatusOr<FailbackResult> FailBack(Session& second,
   for (bool was_writable = true; was_writable;) {
     const auto round = ReplicateTables(second, first, fs, options);
     if (compact::IsLossOfFiles(round.status())) {
-      return CannotFailBack(std::string("before you give up a file, look for it in the first "
-                                        "site's tables, which are now in DB") +
-                            kAsideSuffix + ": " + MessageOf(round.status()));
+      return CannotFailBack(
+          "before you give up a file, look for it in the first site's tables, which are now in " +
+          JoinText(options.tables.Databases(),
+                   ", ",
+                   [](const std::string& name) { return name + kAsideSuffix; }) +
+          ": " + MessageOf(round.status()));
     }
     SKEP_RETURN_IF_ERROR(round.status());
     for (const ReplicatedTable& table : *round) {

@@ -97,6 +97,9 @@ class CopyFinder {
     Follow(RowPlace::kNextName);
     for (const std::string& location : PlacesOfMoves(s_, table_))
       AddDirectory(location, copies_.moved);
+    // It may have the last copy of other rows, so it must not be called a leftover.
+    const std::string_view aside = s_.attachments.Find(table_.id, "", kAsideAttachment);
+    if (aside.find('/') != std::string_view::npos) copies_.reused.emplace(aside);
     AddDroppedTables();
     AddEntries();
     AddLiveTables();
