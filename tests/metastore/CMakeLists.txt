@@ -18,19 +18,11 @@ add_custom_command(
   VERBATIM)
 add_custom_target(metastore_python ALL DEPENDS hive_setup/Setup.py)
 
-function(metastore_test name label hive)
-  add_test(NAME metastore_${name} COMMAND "${SKEP_THRIFT_PYTHON}" -B -m unittest ${ARGN}
-           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-  set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" "SKEP_TEST_WITH_HIVE=${hive}"
-                  "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/tables:${PROJECT_SOURCE_DIR}/tests/remote:${CMAKE_CURRENT_BINARY_DIR}:${PROJECT_SOURCE_DIR}/tests/thrift"
-                  ${SKEP_TEST_ENVIRONMENT})
-  set_tests_properties(metastore_${name} PROPERTIES LABELS ${label} TIMEOUT 1800 ENVIRONMENT "${environment}")
-endfunction()
-
-set(suites test_worker test_services test_import test_remote_tables)
-metastore_test(mock e2e 0 ${suites} test_connection test_worker_links test_iceberg_columns)
-metastore_test(hive interop 1 ${suites} test_hive_compactor test_hive_security)
+skep_python_tests(metastore_mock PYTHON "${SKEP_THRIFT_PYTHON}" PATH tests/remote "${CMAKE_CURRENT_BINARY_DIR}" tests/thrift
+                  ENVIRONMENT SKEP_TEST_WITH_HIVE=0)
+skep_python_test(metastore_hive interop test_hive_compactor test_hive_security
+                 AGAIN test_worker test_services test_import test_remote_tables ENVIRONMENT SKEP_TEST_WITH_HIVE=1)
 foreach(database postgres mariadb)
-  metastore_test(hive3_${database} interop 1 test_hive3_worker test_hive3_engines)
-  set_property(TEST metastore_hive3_${database} APPEND PROPERTY ENVIRONMENT SKEP_TEST_DATABASE=${database})
+  skep_python_test(metastore_hive3_${database} interop test_hive3_worker test_hive3_engines
+                   ENVIRONMENT SKEP_TEST_WITH_HIVE=1 SKEP_TEST_DATABASE=${database})
 endforeach()
