@@ -6,6 +6,7 @@
 #include "proto/wire/root_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/root_markers.h"
+#include "storage/model/errors.h"
 
 namespace skep::client {
 
@@ -19,7 +20,9 @@ absl::Status CheckWarehouse(Session& session,
     const auto is_inside = [&](const std::string& path) { return fs::IsInside(marker.root, path); };
     if (std::ranges::none_of(paths, is_inside)) continue;
     if (marker.id.empty() && !root.problem().empty())
-      return fs::UnrecognizedRoot(marker.root, "has none of its tables on the server");
+      return MakeError(ErrorReason::kStorageUnreadable,
+                       "on the server, " + root.problem(),
+                       MetadataOf(fs::UnrecognizedRoot(marker.root, "")));
     SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, marker));
   }
   return absl::OkStatus();

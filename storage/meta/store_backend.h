@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct BackupRequest {
   int64_t keep = 0;       // the newest backups that stay; 0: all
   CommitSeq seq;          // the backup contains at least this write batch
   Timestamp now;
+  std::set<std::string> foreign = {};  // the names of other stores' backups, which stay
 };
 
 struct Backup {

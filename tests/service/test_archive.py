@@ -157,7 +157,11 @@ class ArchiveTest(ArchiveCase):
         self.create_and_archive("a")
         self.lose_store(keep_archive=True)
         self.start_daemon()
+        self.ctl("accept-warehouse", self.home / "warehouse", "--yes")
         self.create_and_archive("b")
+        for _ in range(3):
+            self.ctl("backup")
+        self.assertEqual(len(list(self.backups.glob("*.backup"))), 3 + 1)
         self.assertEqual(len(list(self.backups.glob("archive-*"))), 2)
         self.restore(backup)
         self.assertEqual(self.tables(), ["a"])

@@ -1,6 +1,7 @@
 #include "storage/meta/archive/archive_writer.h"
 
 #include <algorithm>
+#include <climits>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,28 @@ absl::Status UploadBackup(fs::FileSystem& fs, const std::string& from, const std
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(temporary));
   SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, from, temporary));
   return fs.RenameNoReplace(temporary, to);
+}
+
+// Backups are named after the store's path, which a new store inherits from a lost one. Only the
+// archives beside `own_archive` tell whose they are.
+absl::StatusOr<std::set<std::string>> ListForeignBackups(fs::FileSystem& fs,
+                                                         const std::string& own_archive) {
+  const std::string directory = fs::ParentPath(own_archive);
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, directory));
+  std::set<std::string> names;
+  for (const fs::DirEntry& entry : entries) {
+    if (entry.kind != fs::EntryKind::kDirectory || !entry.name.starts_with("archive-") ||
+        entry.name == fs::BaseName(own_archive))
+      continue;
+    SKEP_ASSIGN_OR_RETURN(const auto generations,
+                          ListGenerations(fs, fs::JoinPath(directory, entry.name)));
+    for (const Generation& generation : generations) {
+      if (!generation.base) continue;
+      SKEP_ASSIGN_OR_RETURN(auto name, fs::ReadSmallFile(fs, generation.BaseMarkPath(), NAME_MAX));
+      names.insert(std::move(name));
+    }
+  }
+  return names;
 }
 
 }  // namespace
@@ -133,6 +156,13 @@ absl::StatusOr<Backup> ArchiveWriter::WriteBackup(BackupRequest request) {
 
 absl::StatusOr<Backup> ArchiveWriter::BackUp(BackupRequest request) {
   request.directory = directory_;
+  const auto foreign = ListForeignBackups(fs_, archive_);
+  if (foreign.ok()) {
+    request.foreign = *foreign;
+  } else {
+    Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(foreign.status())}});
+    request.keep = 0;
+  }
   return WriteBackup(std::move(request));
 }
 

@@ -174,7 +174,9 @@ void RemoveOldBackups(fs::FileSystem& fs,
   if (options.keep == 0) return;
   const auto listed = ListBackups(fs, store_path, options.directory);
   std::vector<std::string> others = listed.value_or(std::vector<std::string>());
-  std::erase(others, newest);
+  std::erase_if(others, [&](const std::string& path) {
+    return path == newest || options.foreign.contains(fs::BaseName(path));
+  });
   absl::Status status = listed.status();
   for (int64_t i = 0; status.ok() && i + options.keep <= std::ssize(others); ++i)
     status = fs.RemoveFile(others[i]);
