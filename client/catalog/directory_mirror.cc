@@ -31,24 +31,21 @@ absl::Status CannotMirror(const std::string& path, std::string_view why) {
 
 bool IsFile(const fs::FileInfo& info) { return info.kind == fs::EntryKind::kFile; }
 
-std::string PathIn(const std::string& top, const std::string& name) {
-  return name.empty() ? top : fs::JoinPath(top, name);
-}
-
 absl::Status AddEntries(fs::FileSystem& fs,
                         const std::string& top,
                         const std::string& dir,
                         std::map<std::string, fs::FileInfo>& tree) {
-  const auto entries = fs.List(PathIn(top, dir));
+  const auto entries = fs.List(fs::JoinPath(top, dir));
   if (!dir.empty() && absl::IsNotFound(entries.status())) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(entries.status());
   for (const fs::DirEntry& entry : *entries) {
-    const std::string name = dir.empty() ? entry.name : dir + "/" + entry.name;
+    const std::string name = fs::JoinPath(dir, entry.name);
     if (name == fs::kMoveClaimFile || name == fs::kMoveSealFile) continue;
     if (entry.kind == fs::EntryKind::kOther)
-      return CannotMirror(PathIn(top, name), "is neither a file nor a directory; move it out");
+      return CannotMirror(fs::JoinPath(top, name),
+                          "is neither a file nor a directory; move it out");
     const absl::StatusOr<fs::FileInfo> info = entry.kind == fs::EntryKind::kFile
-                                                  ? fs.Stat(PathIn(top, name))
+                                                  ? fs.Stat(fs::JoinPath(top, name))
                                                   : fs::FileInfo{.kind = entry.kind};
     if (absl::IsNotFound(info.status())) continue;
     SKEP_ASSIGN_OR_RETURN(tree[name], info);
@@ -86,7 +83,8 @@ absl::StatusOr<DirectoryMirror::Tree> DirectoryMirror::ListTree(const std::strin
   std::vector<std::string> level = {""};
   for (int depth = 0; !level.empty(); ++depth) {
     if (depth > kMaxDepth)
-      return CannotMirror(PathIn(top, level.front()), "is nested too deeply; is a link in a loop?");
+      return CannotMirror(fs::JoinPath(top, level.front()),
+                          "is nested too deeply; is a link in a loop?");
     std::vector<Tree> found(level.size());
     const auto list = [&](size_t index) -> absl::Status {
       SKEP_RETURN_IF_ERROR(poll_());
@@ -109,9 +107,9 @@ absl::Status DirectoryMirror::CheckNoLinks(const Tree& copy) const {
   if (copy.empty() || fs::IsUri(options_.to)) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const std::string top, fs_.Canonical(options_.to));
   for (const auto& [name, info] : copy) {
-    SKEP_ASSIGN_OR_RETURN(const std::string real, fs_.Canonical(PathIn(options_.to, name)));
-    if (real != PathIn(top, name))
-      return CannotMirror(PathIn(options_.to, name), "is a symbolic link; remove it");
+    SKEP_ASSIGN_OR_RETURN(const std::string real, fs_.Canonical(fs::JoinPath(options_.to, name)));
+    if (real != fs::JoinPath(top, name))
+      return CannotMirror(fs::JoinPath(options_.to, name), "is a symbolic link; remove it");
   }
   return absl::OkStatus();
 }
@@ -123,7 +121,7 @@ absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Read(const std::string& p
 }
 
 bool DirectoryMirror::HasChanged(const std::string& name, const fs::FileInfo& listed) const {
-  const absl::StatusOr<fs::FileInfo> now = fs_.Stat(PathIn(options_.from, name));
+  const absl::StatusOr<fs::FileInfo> now = fs_.Stat(fs::JoinPath(options_.from, name));
   if (!now.ok()) return absl::IsNotFound(now.status());
   return now->size != listed.size || now->modified != listed.modified;
 }
@@ -148,10 +146,10 @@ absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
   std::vector<std::optional<File>> equal(unread.size());
   const auto compare = [&](size_t index) -> absl::Status {
     const std::string& name = unread[index];
-    const absl::StatusOr<File> original = Read(PathIn(options_.from, name));
+    const absl::StatusOr<File> original = Read(fs::JoinPath(options_.from, name));
     if (!original.ok() && HasChanged(name, source.at(name))) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(original.status());
-    SKEP_ASSIGN_OR_RETURN(const File file, Read(PathIn(options_.to, name)));
+    SKEP_ASSIGN_OR_RETURN(const File file, Read(fs::JoinPath(options_.to, name)));
     if (file.size == original->size && file.checksum == original->checksum)
       equal[index] = {file.size, file.checksum, source.at(name).modified, copy.at(name).modified};
     return absl::OkStatus();
@@ -172,11 +170,12 @@ absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& 
   }
   for (const auto& [name, info] : copy) {
     if (!IsFile(info) || files_.contains(name)) continue;
-    return CannotMirror(PathIn(options_.to, name),
-                        fmt::format("{} {}; choose another destination, or move that file away",
-                                    source.contains(name) ? "differs from" : "is not in",
-                                    Printable(source.contains(name) ? PathIn(options_.from, name)
-                                                                    : options_.from)));
+    return CannotMirror(
+        fs::JoinPath(options_.to, name),
+        fmt::format(
+            "{} {}; choose another destination, or move that file away",
+            source.contains(name) ? "differs from" : "is not in",
+            Printable(source.contains(name) ? fs::JoinPath(options_.from, name) : options_.from)));
   }
   return absl::OkStatus();
 }
@@ -241,7 +240,7 @@ absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& 
   }
   std::set<std::string> parents;
   for (const std::string& name : doomed) {
-    const std::string path = PathIn(options_.to, name);
+    const std::string path = fs::JoinPath(options_.to, name);
     SKEP_RETURN_IF_ERROR(poll_());
     SKEP_RETURN_IF_ERROR(IsFile(copy.at(name)) ? fs_.RemoveFile(path)
                                                : fs_.RemoveEmptyDirectory(path));
@@ -255,10 +254,10 @@ absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& 
 
 absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Copy(const std::string& name,
                                                             const fs::FileInfo& info) const {
-  const std::string path = PathIn(options_.to, name);
+  const std::string path = fs::JoinPath(options_.to, name);
   SKEP_RETURN_IF_ERROR(poll_());
   SKEP_ASSIGN_OR_RETURN(const fs::ExpectedContents written,
-                        fs::CopyAndVerify(fs_, PathIn(options_.from, name), path, {}, poll_));
+                        fs::CopyAndVerify(fs_, fs::JoinPath(options_.from, name), path, {}, poll_));
   SKEP_ASSIGN_OR_RETURN(const File read, Read(path));
   if (read.size != written.size || read.checksum != written.checksum) {
     return MakeError(ErrorReason::kCorruptFile,
@@ -277,7 +276,7 @@ absl::StatusOr<bool> DirectoryMirror::CopyMissing(const Tree& source, const Tree
   bool created = false;
   for (const auto& [name, info] : source) {
     if (copy.contains(name)) continue;
-    const std::string path = PathIn(options_.to, name);
+    const std::string path = fs::JoinPath(options_.to, name);
     if (IsFile(info)) {
       names.push_back(name);
       parents.insert(fs::ParentPath(path));
@@ -333,7 +332,7 @@ absl::Status DirectoryMirror::ReadCopy() {
   }
   const auto read = [&](size_t index) -> absl::Status {
     auto& [name, file] = *unread[index];
-    SKEP_ASSIGN_OR_RETURN(file, Read(PathIn(options_.to, name)));
+    SKEP_ASSIGN_OR_RETURN(file, Read(fs::JoinPath(options_.to, name)));
     return absl::OkStatus();
   };
   return table::ForEachIndex(unread.size(), read, kMinForThreads);

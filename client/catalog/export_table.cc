@@ -134,7 +134,7 @@ class Exporter {
 
  private:
   absl::Status AddAcidDirectory(const std::string& partition, const acid::AcidDirName& name) {
-    const std::string dir = partition.empty() ? name.name : fs::JoinPath(partition, name.name);
+    const std::string dir = fs::JoinPath(partition, name.name);
     manifest_.directories.push_back(dir);
     write_ids_.ids.high = std::max(write_ids_.ids.high, name.max_write_id);
     if (name.kind != acid::DirKind::kBase) {

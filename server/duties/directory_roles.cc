@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/checks/skipped_files.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
@@ -19,31 +20,6 @@
 
 namespace skep::duties {
 namespace {
-
-constexpr int kMaxDepth = 32;  // deeper is a loop of links
-
-absl::Status AddTree(fs::FileSystem& fs, const std::string& path, int depth, TreeSize& size) {
-  if (depth > kMaxDepth) {
-    return MakeError(
-        ErrorReason::kMalformedDirectory,
-        Printable(path) + " is nested too deeply below its table: check for a symbolic link loop",
-        {{"path", path}});
-  }
-  absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
-  if (absl::IsNotFound(info.status())) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(info.status());
-  if (info->kind != fs::EntryKind::kDirectory) {
-    size.bytes += info->size;
-    ++size.files;
-    return absl::OkStatus();
-  }
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, path));
-  for (const fs::DirEntry& entry : entries) {
-    if (entry.kind == fs::EntryKind::kOther) continue;
-    SKEP_RETURN_IF_ERROR(AddTree(fs, fs::JoinPath(path, entry.name), depth + 1, size));
-  }
-  return absl::OkStatus();
-}
 
 DirectoryRole RoleOf(acid::Verdict verdict) {
   switch (verdict) {
@@ -204,7 +180,22 @@ absl::StatusOr<std::vector<DirectoryInfo>> ListTableDirectories(fs::FileSystem& 
 
 absl::StatusOr<TreeSize> MeasureTree(fs::FileSystem& fs, const std::string& path) {
   TreeSize size;
-  SKEP_RETURN_IF_ERROR(AddTree(fs, path, 0, size));
+  const auto unless_gone = [](const absl::Status& status, const std::string&) {
+    return absl::IsNotFound(status) ? absl::OkStatus() : status;
+  };
+  const auto add = [&](const std::string& file) {
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(file);
+    if (info.ok() && info->kind != fs::EntryKind::kDirectory) {
+      size.bytes += info->size;
+      ++size.files;
+    }
+    return unless_gone(info.status(), file);
+  };
+  const auto visit = [&](const fs::TreeEntry& entry) {
+    return entry.kind == fs::EntryKind::kFile ? add(entry.path) : absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(add(path));
+  if (size.files == 0) SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, path, visit, unless_gone));
   return size;
 }
 

@@ -6,14 +6,14 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::compact {
 
 namespace {
-
-constexpr int kMaxDepth = 16;  // N-10; deeper is a loop of links
 
 absl::Status Stranger(const std::string& path, std::string_view what) {
   return MakeError(ErrorReason::kMalformedDirectory,
@@ -24,53 +24,33 @@ absl::Status Stranger(const std::string& path, std::string_view what) {
                    {{"path", path}});
 }
 
-absl::Status CheckTree(
-    fs::FileSystem& fs, const std::string& path, TableKind kind, int depth, bool* holds_data) {
-  if (depth > kMaxDepth) return Stranger(path, "is nested too deeply below its table");
-  const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(path);
-  if (entries.status().code() == absl::StatusCode::kNotFound) {
-    return MakeError(ErrorReason::kNotEnoughHistory,
-                     Printable(path) + " was removed while it was being read",
-                     {{"path", path}});
-  }
-  SKEP_RETURN_IF_ERROR(entries.status());
-  for (const fs::DirEntry& entry : *entries) {
-    if (table::IsSkippedEntry(entry)) {
-      SKEP_ASSIGN_OR_RETURN(const bool data, table::MayHoldData(fs, path, entry));
-      if (data)
-        return Stranger(fs::JoinPath(path, entry.name), "has a hidden name but may hold data");
-      continue;
-    }
-    const std::string below = fs::JoinPath(path, entry.name);
-    switch (entry.kind) {
-      case fs::EntryKind::kDirectory: {
-        bool holds_data_below = acid::IsUnionDirName(entry.name);
-        SKEP_RETURN_IF_ERROR(CheckTree(fs, below, kind, depth + 1, &holds_data_below));
-        if (!holds_data_below) return Stranger(below, "is a directory without a data file");
-        *holds_data = true;
-        break;
-      }
-      case fs::EntryKind::kFile:
-        // Manifests leave out flush-length files, so an insert-only table must not have one.
-        if (acid::ParseFileName(entry.name).kind == (kind == TableKind::kFullAcid
-                                                         ? acid::FileKind::kOther
-                                                         : acid::FileKind::kFlushLength)) {
-          return Stranger(below, "is not named like a data file");
-        }
-        *holds_data = true;
-        break;
-      case fs::EntryKind::kOther:
-        return Stranger(below, "is neither a file nor a directory");
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::Status CheckTreeNames(fs::FileSystem& fs, const std::string& path, TableKind kind) {
-  bool holds_data = false;  // none at all is no fault: an overwrite without rows (H-8)
-  return CheckTree(fs, path, kind, 0, &holds_data);
+  // Manifests leave out flush-length files, so an insert-only table must not have one.
+  const acid::FileKind refused =
+      kind == TableKind::kFullAcid ? acid::FileKind::kOther : acid::FileKind::kFlushLength;
+  // `path` itself may be empty: an overwrite without rows (H-8).
+  std::vector<std::string> empty;
+  const auto visit = [&](fs::TreeEntry& entry) -> absl::Status {
+    const std::string parent = fs::ParentPath(entry.path);
+    entry.skip = table::IsSkippedEntry(entry);
+    if (entry.skip) {
+      SKEP_ASSIGN_OR_RETURN(const bool data, table::MayHoldData(fs, parent, entry));
+      return data ? Stranger(entry.path, "has a hidden name but may hold data") : absl::OkStatus();
+    }
+    if (entry.kind == fs::EntryKind::kOther)
+      return Stranger(entry.path, "is neither a file nor a directory");
+    if (entry.kind == fs::EntryKind::kFile && acid::ParseFileName(entry.name).kind == refused)
+      return Stranger(entry.path, "is not named like a data file");
+    std::erase(empty, parent);
+    if (entry.kind == fs::EntryKind::kDirectory && !acid::IsUnionDirName(entry.name))
+      empty.push_back(entry.path);
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, path, visit, table::GoneIfNotFound));
+  return empty.empty() ? absl::OkStatus()
+                       : Stranger(empty[0], "is a directory without a data file");
 }
 
 absl::Status CheckInputNames(fs::FileSystem& fs,

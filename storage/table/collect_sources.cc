@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/acid/acid_schema.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/for_each.h"
@@ -21,40 +22,6 @@
 namespace skep::table {
 namespace {
 
-constexpr int kMaxDepth = 8;
-
-// Visible files below an ACID directory, at any depth (N-10), as paths relative to it, in byte
-// order.
-absl::Status ListTree(fs::FileSystem& fs,
-                      const std::string& dir,
-                      const std::string& prefix,
-                      int depth,
-                      std::vector<std::string>* out) {
-  if (depth > kMaxDepth)
-    return MalformedError(dir,
-                          "is nested too deeply below its table: check for a symbolic link loop");
-  auto entries = fs.List(dir);
-  SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), dir));
-  for (const fs::DirEntry& entry : *entries) {
-    if (entry.name == acid::kUnfinishedFile) {
-      return MalformedError(dir,
-                            "is the unfinished output of a compaction, whose transaction has not "
-                            "committed; wait for the compaction, or remove the directory if it "
-                            "was interrupted");
-    }
-    if (IsSkippedEntry(entry)) continue;
-    const std::string path = fs::JoinPath(dir, entry.name);
-    const std::string name = prefix.empty() ? entry.name : prefix + "/" + entry.name;
-    if (entry.kind == fs::EntryKind::kFile) {
-      out->push_back(name);
-    } else if (entry.kind == fs::EntryKind::kDirectory) {
-      SKEP_RETURN_IF_ERROR(ListTree(fs, path, name, depth + 1, out));
-    } else {
-      return MalformedError(path, "is neither a file nor a directory");
-    }
-  }
-  return absl::OkStatus();
-}
 
 class Collector {
  public:
@@ -263,7 +230,21 @@ class Collector {
 absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
                                                           const std::string& dir) {
   std::vector<std::string> files;
-  SKEP_RETURN_IF_ERROR(ListTree(fs, dir, "", 0, &files));
+  const auto visit = [&](fs::TreeEntry& entry) {
+    if (entry.name == acid::kUnfinishedFile) {
+      return MalformedError(fs::ParentPath(entry.path),
+                            "is the unfinished output of a compaction, whose transaction has not "
+                            "committed; wait for the compaction, or remove the directory if it "
+                            "was interrupted");
+    }
+    entry.skip = IsSkippedEntry(entry);
+    if (entry.skip || entry.kind == fs::EntryKind::kDirectory) return absl::OkStatus();
+    if (entry.kind != fs::EntryKind::kFile)
+      return MalformedError(entry.path, "is neither a file nor a directory");
+    files.push_back(entry.relative);
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, dir, visit, GoneIfNotFound));
   return files;
 }
 

@@ -7,6 +7,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/source_errors.h"
@@ -16,7 +17,6 @@ namespace skep::table {
 namespace {
 
 // Union legs and list bucketing nest one or two levels; more than this is a loop of links.
-constexpr int kMaxDepth = 8;
 constexpr int64_t kMetadataLimit = 64 << 10;
 constexpr int kListAttempts = 3;
 
@@ -64,7 +64,7 @@ class Lister {
     if (!parsed.ok()) return Annotate(parsed.status(), Printable(dir_));
     if (!parsed->has_value()) {
       listing_.original_dirs.push_back(name);
-      return AddOriginalsBelow(name, 1);
+      return AddOriginalsBelow(name);
     }
     acid::AcidDir dir{**parsed, ""};
     if (dir.name.kind == acid::DirKind::kBase && dir.name.visibility.is_none()) {
@@ -74,30 +74,19 @@ class Lister {
     return absl::OkStatus();
   }
 
-  absl::Status AddOriginalsBelow(const std::string& relative, int depth) {
-    const std::string path = fs::JoinPath(dir_, relative);
-    if (depth > kMaxDepth) {
-      return MalformedError(path,
-                            "is nested too deeply below its table: check for a symbolic link loop");
-    }
-    absl::StatusOr<std::vector<fs::DirEntry>> entries = fs_.List(path);
-    SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), path));
-    for (const fs::DirEntry& entry : *entries) {
-      if (IsSkippedEntry(entry)) continue;
-      const std::string below = fs::JoinPath(relative, entry.name);
-      if (entry.kind != fs::EntryKind::kDirectory) {
-        SKEP_RETURN_IF_ERROR(AddFile(below, entry.kind));
-        continue;
-      }
+  absl::Status AddOriginalsBelow(const std::string& name) {
+    const auto visit = [&](fs::TreeEntry& entry) {
+      entry.skip = IsSkippedEntry(entry);
+      if (entry.skip) return absl::OkStatus();
+      if (entry.kind != fs::EntryKind::kDirectory)
+        return AddFile(fs::JoinPath(name, entry.relative), entry.kind);
       const auto parsed = acid::ParseDirName(entry.name);
-      if (!parsed.ok() || parsed->has_value()) {
-        return MalformedError(fs::JoinPath(dir_, below),
-                              "is an ACID directory below an ordinary one: deltas and bases belong "
-                              "directly in a table or a leaf partition; is the table partitioned?");
-      }
-      SKEP_RETURN_IF_ERROR(AddOriginalsBelow(below, depth + 1));
-    }
-    return absl::OkStatus();
+      if (parsed.ok() && !parsed->has_value()) return absl::OkStatus();
+      return MalformedError(entry.path,
+                            "is an ACID directory below an ordinary one: deltas and bases belong "
+                            "directly in a table or a leaf partition; is the table partitioned?");
+    };
+    return fs::WalkTree(fs_, fs::JoinPath(dir_, name), visit, GoneIfNotFound);
   }
 
   absl::Status AddFile(const std::string& relative, fs::EntryKind kind) {

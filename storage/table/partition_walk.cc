@@ -14,10 +14,6 @@
 namespace skep::table {
 namespace {
 
-std::string ChildPartition(const WalkedDirectory& parent, const fs::DirEntry& entry) {
-  return parent.partition.empty() ? entry.name : parent.partition + "/" + entry.name;
-}
-
 absl::Status CheckIsPartition(const WalkedDirectory& dir,
                               const fs::DirEntry& entry,
                               size_t levels) {
@@ -60,7 +56,7 @@ absl::Status WalkPartitions(fs::FileSystem& fs,
     if (!dir.entries.ok() || dir.level == last_level) continue;
     for (auto entry = dir.entries->rbegin(); entry != dir.entries->rend(); ++entry) {
       if (IsPartitionEntry(*entry))
-        pending.emplace_back(ChildPartition(dir, *entry), dir.level + 1);
+        pending.emplace_back(fs::JoinPath(dir.partition, entry->name), dir.level + 1);
     }
   }
   return absl::OkStatus();
@@ -85,7 +81,7 @@ absl::StatusOr<std::vector<std::string>> ListPartitionDirectories(
     });
     for (const fs::DirEntry& entry : *dir.entries) {
       SKEP_RETURN_IF_ERROR(CheckIsPartition(dir, entry, columns.size()));
-      if (dir.level + 1 == columns.size()) names.push_back(ChildPartition(dir, entry));
+      if (dir.level + 1 == columns.size()) names.push_back(fs::JoinPath(dir.partition, entry.name));
     }
     return absl::OkStatus();
   };

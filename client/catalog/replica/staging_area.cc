@@ -30,10 +30,6 @@ namespace {
 constexpr std::string_view kClaimPrefix = "_claim_";  // and a ReplicaSource, with underscores
 constexpr size_t kFewCopies = 4;                      // which are not worth threads
 
-std::string PathBelowOrSelf(const std::string& dir, const std::string& name) {
-  return name.empty() ? dir : fs::JoinPath(dir, name);
-}
-
 absl::StatusOr<bool> IsPresent(fs::FileSystem& fs, const std::string& path) {
   absl::Status status = fs.Stat(path).status();
   if (status.ok() || absl::IsNotFound(status)) return status.ok();
@@ -164,8 +160,8 @@ absl::Status StagingArea::Claim(const ReplicaSource& source) {
 
 std::string StagingArea::StagedPath(const std::string& partition, const std::string& name) const {
   const auto dir = acid::ParseDirName(name).value_or(std::nullopt);
-  return PathBelowOrSelf(PartitionDirectory(root_, partition),
-                         dir ? NameWithoutVisibility(*dir) : name);
+  return fs::JoinPath(PartitionDirectory(root_, partition),
+                      dir ? NameWithoutVisibility(*dir) : name);
 }
 
 absl::Status StagingArea::Withdraw(const std::string& partition, const std::string& name) {
@@ -280,7 +276,7 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_
     const auto& [plan, dir, file] = files[i];
     const auto& [path, size] = *file;
     const std::string from =
-        PathBelowOrSelf(PartitionDirectory(source_location, plan->partition), dir->source);
+        fs::JoinPath(PartitionDirectory(source_location, plan->partition), dir->source);
     SKEP_ASSIGN_OR_RETURN(
         const bool copied,
         CopyUnlessThere(fs::JoinPath(from, path),
@@ -313,7 +309,7 @@ absl::Status StagingArea::InstallDirectory(const std::string& partition,
                                            const PlannedDirectory& planned) {
   const std::string dir = PartitionDirectory(location_, partition);
   const std::string staged = StagedPath(partition, planned.name);
-  const std::string target = PathBelowOrSelf(dir, planned.name);
+  const std::string target = fs::JoinPath(dir, planned.name);
   SKEP_ASSIGN_OR_RETURN(const bool exists, IsPresent(fs_, target));
   if (exists) {
     for (const auto& [path, size] : planned.files)

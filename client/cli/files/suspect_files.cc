@@ -37,7 +37,7 @@ void AddSuspects(fs::FileSystem& fs,
     const auto file = table::FileToVerify::OfRecord(dir, record, path, kind, format);
     if (!file.checksum && !file.is_orc) continue;
     if (table::VerifyFile(fs, file).ok()) continue;
-    suspects.push_back(record.partition.empty() ? path : record.partition + "/" + path);
+    suspects.push_back(fs::JoinPath(record.partition, path));
   }
 }
 

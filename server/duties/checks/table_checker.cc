@@ -125,8 +125,7 @@ void TableChecker::Descend(const Target& target,
       std::move(directories),
       [children](const std::string& parent, const std::vector<fs::DirEntry>& entries) {
         for (const fs::DirEntry& entry : entries) {
-          if (table::IsPartitionEntry(entry))
-            children->push_back(parent.empty() ? entry.name : parent + "/" + entry.name);
+          if (table::IsPartitionEntry(entry)) children->push_back(fs::JoinPath(parent, entry.name));
         }
       },
       [this, target, level, children](absl::Status status) {

@@ -14,6 +14,7 @@
 #include "storage/base/transformed.h"
 #include "storage/compact/trash/trash_markers.h"
 #include "storage/fs/location.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/manifest.h"
 
@@ -194,27 +195,19 @@ absl::Status DeleteBatch(fs::FileSystem& fs, const std::string& dir, const Marke
 absl::Status PlanRestore(fs::FileSystem& fs,
                          const std::string& from,
                          const std::string& to,
-                         const std::string& prefix,
                          bool merge,
                          std::vector<std::string>* moves) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs.List(from));
-  for (const fs::DirEntry& entry : entries) {
-    const std::string target = fs::JoinPath(to, entry.name);
+  return fs::WalkTree(fs, from, [&](fs::TreeEntry& entry) -> absl::Status {
+    const std::string target = fs::JoinPath(to, entry.relative);
     const absl::Status found = fs.Stat(target).status();
-    if (absl::IsNotFound(found)) {
-      moves->push_back(prefix + entry.name);
-      continue;
-    }
-    SKEP_RETURN_IF_ERROR(found);
+    entry.skip = absl::IsNotFound(found);
+    if (entry.skip) moves->push_back(entry.relative);
+    if (!found.ok()) return entry.skip ? absl::OkStatus() : found;
     const auto acid_name = acid::ParseDirName(entry.name);
-    if (!merge || entry.kind != fs::EntryKind::kDirectory || !acid_name.ok() ||
-        acid_name->has_value()) {
-      return NameIsTaken(target);
-    }
-    SKEP_RETURN_IF_ERROR(PlanRestore(
-        fs, fs::JoinPath(from, entry.name), target, prefix + entry.name + "/", merge, moves));
-  }
-  return absl::OkStatus();
+    const bool is_plain_directory =
+        entry.kind == fs::EntryKind::kDirectory && acid_name.ok() && !acid_name->has_value();
+    return merge && is_plain_directory ? absl::OkStatus() : NameIsTaken(target);
+  });
 }
 
 absl::StatusOr<std::vector<std::string>> MoveOut(fs::FileSystem& fs,
@@ -224,7 +217,7 @@ absl::StatusOr<std::vector<std::string>> MoveOut(fs::FileSystem& fs,
                                                  bool marked) {
   std::vector<std::string> moves;
   SKEP_RETURN_IF_ERROR(
-      PlanRestore(fs, source, destination, "", reason != TrashReason::kDropped, &moves));
+      PlanRestore(fs, source, destination, reason != TrashReason::kDropped, &moves));
   const std::string marker = RestoringMarker(source);
   if (!marked) {
     SKEP_ASSIGN_OR_RETURN(const std::string real_destination, fs.Canonical(destination));
@@ -385,22 +378,17 @@ absl::StatusOr<int64_t> MeasureBatch(fs::FileSystem& fs,
   const auto resolve = [&](const std::string& path) {
     return fs::IsUri(path) ? path : fs.Canonical(path);
   };
-  std::vector<std::string> pending(1);
-  SKEP_ASSIGN_OR_RETURN(pending[0], resolve(batch.PathIn(dir)));
+  SKEP_ASSIGN_OR_RETURN(const std::string top, resolve(batch.PathIn(dir)));
   int64_t bytes = 0;
-  while (!pending.empty()) {
-    const std::string parent = std::move(pending.back());
-    pending.pop_back();
-    SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(parent));
-    for (const fs::DirEntry& entry : entries) {
-      const std::string path = fs::JoinPath(parent, entry.name);
-      if (entry.kind == fs::EntryKind::kDirectory && resolve(path).value_or("") == path)
-        pending.push_back(path);
-      if (entry.kind != fs::EntryKind::kFile || acid::IsHiddenName(entry.name)) continue;
-      SKEP_ASSIGN_OR_RETURN(const fs::FileInfo file, fs.Stat(path));
-      bytes += file.size;
-    }
-  }
+  SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, top, [&](fs::TreeEntry& entry) -> absl::Status {
+    entry.skip =
+        entry.kind == fs::EntryKind::kDirectory && resolve(entry.path).value_or("") != entry.path;
+    if (entry.kind != fs::EntryKind::kFile || acid::IsHiddenName(entry.name))
+      return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo file, fs.Stat(entry.path));
+    bytes += file.size;
+    return absl::OkStatus();
+  }));
   return bytes;
 }
 
