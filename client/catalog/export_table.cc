@@ -15,7 +15,6 @@
 #include "client/table/snapshot_scan.h"
 #include "client/table/warehouse_check.h"
 #include "skep/errors.h"
-#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/checksum.h"
@@ -49,16 +48,11 @@ class TreeCopy {
                                                int64_t limit = INT64_MAX) {
     SKEP_ASSIGN_OR_RETURN(const auto source, fs_.OpenForRead(fs::JoinPath(from_, original)));
     SKEP_RETURN_IF_ERROR(AddDirectory(fs::ParentPath(relative)));
-    std::unique_ptr<fs::WritableFile> copy;
-    if (!to_.empty()) {
-      SKEP_ASSIGN_OR_RETURN(copy, fs_.Create(fs::JoinPath(to_, relative)));
-    }
     ExportManifest::File file{relative, std::min(limit, source->size())};
-    SKEP_RETURN_IF_ERROR(fs::ReadBlocks(*source, 0, file.bytes, [&](std::string_view block) {
-      file.crc32c = Crc32c(block, file.crc32c);
-      return copy != nullptr ? copy->Append(block) : absl::OkStatus();
-    }));
-    if (copy != nullptr) SKEP_RETURN_IF_ERROR(copy->Close());
+    SKEP_ASSIGN_OR_RETURN(
+        file.crc32c,
+        to_.empty() ? fs::ChecksumOf(*source, file.bytes)
+                    : fs::CopyPrefix(fs_, *source, file.bytes, fs::JoinPath(to_, relative)));
     return file;
   }
 

@@ -43,12 +43,12 @@ absl::Status VerifyChecksum(FileSystem& fs,
   return checksum == expected.checksum ? absl::OkStatus() : ChecksumMismatch(path);
 }
 
-absl::StatusOr<ExpectedContents> CopyAndVerify(FileSystem& fs,
-                                               const std::string& from,
-                                               const std::string& to,
-                                               const std::optional<ExpectedContents>& expected,
-                                               const Poll& poll) {
-  SKEP_ASSIGN_OR_RETURN(const auto source, fs.OpenForRead(from));
+absl::StatusOr<uint32_t> CopyPrefix(FileSystem& fs,
+                                    const RandomAccessFile& source,
+                                    int64_t size,
+                                    const std::string& to,
+                                    const std::optional<ExpectedContents>& expected,
+                                    const Poll& poll) {
   SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(to));
   uint32_t checksum = 0;
   const auto append = [&](std::string_view block) {
@@ -57,10 +57,21 @@ absl::StatusOr<ExpectedContents> CopyAndVerify(FileSystem& fs,
     return copy->Append(block);
   };
   const int64_t known = expected ? expected->size : 0;
-  SKEP_RETURN_IF_ERROR(ReadBlocks(*source, 0, known, append));
-  if (expected && checksum != expected->checksum) return ChecksumMismatch(from);
-  SKEP_RETURN_IF_ERROR(ReadBlocks(*source, known, source->size() - known, append));
+  SKEP_RETURN_IF_ERROR(ReadBlocks(source, 0, known, append));
+  if (expected && checksum != expected->checksum) return ChecksumMismatch(source.path());
+  SKEP_RETURN_IF_ERROR(ReadBlocks(source, known, size - known, append));
   SKEP_RETURN_IF_ERROR(copy->Close());
+  return checksum;
+}
+
+absl::StatusOr<ExpectedContents> CopyAndVerify(FileSystem& fs,
+                                               const std::string& from,
+                                               const std::string& to,
+                                               const std::optional<ExpectedContents>& expected,
+                                               const Poll& poll) {
+  SKEP_ASSIGN_OR_RETURN(const auto source, fs.OpenForRead(from));
+  SKEP_ASSIGN_OR_RETURN(const uint32_t checksum,
+                        CopyPrefix(fs, *source, source->size(), to, expected, poll));
   return ExpectedContents{source->size(), checksum};
 }
 

@@ -51,5 +51,12 @@ absl::StatusOr<ExpectedContents> CopyAndVerify(FileSystem& fs,
                                                const std::string& to,
                                                const std::optional<ExpectedContents>& expected,
                                                const Poll& poll = nullptr);
+// The same for the first `size` bytes of an open file. Returns their checksum.
+absl::StatusOr<uint32_t> CopyPrefix(FileSystem& fs,
+                                    const RandomAccessFile& source,
+                                    int64_t size,
+                                    const std::string& to,
+                                    const std::optional<ExpectedContents>& expected = {},
+                                    const Poll& poll = nullptr);
 
 }  // namespace skep::fs

@@ -11,7 +11,6 @@
 #include <system_error>
 #include <utility>
 
-#include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/format/orc/acid/acid_schema.h"
@@ -74,24 +73,19 @@ absl::StatusOr<std::map<std::string_view, std::string>> MarkersOf(fs::FileSystem
 }
 
 // The copy gets its name only once it is synced, because a later process does not sync it again.
-absl::Status CopyPrefix(fs::FileSystem& fs,
-                        const fs::RandomAccessFile& source,
-                        const std::string& to,
-                        int64_t size,
-                        std::optional<uint32_t> checksum,
-                        const fs::Poll& poll) {
+absl::Status CopyAtomically(fs::FileSystem& fs,
+                            const fs::RandomAccessFile& source,
+                            const std::string& to,
+                            int64_t size,
+                            std::optional<uint32_t> checksum,
+                            const fs::Poll& poll) {
   const std::string unfinished = fs::JoinPath(fs::ParentPath(to), "_" + fs::BaseName(to) + ".part");
   const bool renames = !fs::IsObjectStore(to);
   if (renames) SKEP_RETURN_IF_ERROR(fs.RemoveFile(unfinished));
-  SKEP_ASSIGN_OR_RETURN(const auto copy, fs.Create(renames ? unfinished : to));
-  uint32_t copied = 0;
-  SKEP_RETURN_IF_ERROR(fs::ReadBlocks(source, 0, size, [&](std::string_view block) {
-    SKEP_RETURN_IF_ERROR(poll());
-    copied = Crc32c(block, copied);
-    return copy->Append(block);
-  }));
-  if (checksum.value_or(copied) != copied) return ChecksumMismatch(source.path());
-  SKEP_RETURN_IF_ERROR(copy->Close());
+  std::optional<fs::ExpectedContents> expected;
+  if (checksum) expected = {size, *checksum};
+  SKEP_RETURN_IF_ERROR(
+      fs::CopyPrefix(fs, source, size, renames ? unfinished : to, expected, poll).status());
   return renames ? fs.RenameNoReplace(unfinished, to) : absl::OkStatus();
 }
 
@@ -125,7 +119,7 @@ absl::Status CloneFile(fs::FileSystem& fs,
   if (!may_grow && !fs::IsUri(to) &&
       ::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) == 0)
     return absl::OkStatus();
-  return CopyPrefix(fs, *file, to, size, std::nullopt, poll);
+  return CopyAtomically(fs, *file, to, size, std::nullopt, poll);
 }
 
 }  // namespace
@@ -242,7 +236,7 @@ absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
     }
     SKEP_RETURN_IF_ERROR(fs_.RemoveFile(to));
   }
-  SKEP_RETURN_IF_ERROR(CopyPrefix(fs_, **source, to, size, checksum, poll_));
+  SKEP_RETURN_IF_ERROR(CopyAtomically(fs_, **source, to, size, checksum, poll_));
   return true;
 }
 
