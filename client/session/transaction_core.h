@@ -57,12 +57,6 @@ struct PastVersion {
   std::vector<std::string> partitions = {};  // ascending; {""} for a table without partitions
 };
 
-// As GetVersionFilesResponse describes it.
-struct PastRecord {
-  FileRecord record;
-  std::vector<std::string> later_outputs;
-};
-
 // A transaction as its readers and writers see it. Shared by the Transaction handle and by
 // everything opened on it: after the handle's end every call answers the final state instead of
 // touching the server. Thread-safe. Every call may block for one round trip, bounded by the

@@ -167,23 +167,17 @@ class ScanPlanner {
 
   absl::StatusOr<table::PastDirectories> FindDirectories(const std::string& partition,
                                                          const std::string& dir) {
-    state::PastFiles files;
-    const auto fetch = [&](state::State& state, state::Now, state::Unit&) {
-      files = state.history().FilesSince(table_, partition, since_);
-      return absl::OkStatus();
+    const auto fetch = [&]() -> absl::StatusOr<PastRecord> {
+      state::PastFiles files;
+      SKEP_RETURN_IF_ERROR(call_.InLoop([&](state::State& state, state::Now, state::Unit&) {
+        files = state.history().FilesSince(table_, partition, since_);
+        return absl::OkStatus();
+      }));
+      const std::set<std::string> later = DecodePastFiles(*past_, files);
+      return PastRecord{std::move(files.record), {later.begin(), later.end()}};
     };
-    SKEP_RETURN_IF_ERROR(call_.InLoop(fetch));
-    absl::StatusOr<acid::Listing> listing = acid::Listing();
-    if (!files.record.unrecorded.empty()) {
-      listing = table::ListDirectory(fs_, dir);
-      SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listing.status(), dir));
-      SKEP_RETURN_IF_ERROR(call_.InLoop(fetch));  // AddUnrecorded needs the newer record
-    }
-    std::optional<std::set<std::string>> later = DecodePastFiles(*past_, files);
-    if (past_->altered_seq.is_none() && later->empty()) later.reset();
-    table::PastDirectories directories(std::move(files.record), write_ids_, std::move(later));
-    directories.AddUnrecorded(*trash_, dir, *listing, visibility_);
-    return directories;
+    return table::PastDirectories::Find(
+        fs_, *trash_, dir, fetch, write_ids_, visibility_, !past_->altered_seq.is_none());
   }
 
   absl::Status PlanPast(const std::string& partition, FileGroups& groups) {

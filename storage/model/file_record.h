@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/status/status.h>
 
@@ -59,5 +60,11 @@ struct FileRecord {
 // kCorruptFile, with the way out.
 absl::Status ChecksumMismatch(const std::string& path, std::string_view part = "the file");
 bool IsChecksumMismatch(const absl::Status& status);
+
+// As GetVersionFilesResponse describes it.
+struct PastRecord {
+  FileRecord record;
+  std::vector<std::string> later_outputs;
+};
 
 }  // namespace skep

@@ -82,7 +82,7 @@ struct PartitionPlanner::Contents {
 
   static absl::StatusOr<Contents> OfRecord(const FileRecord& record, const WriteIdSnapshot& ids) {
     SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
-                          table::PastDirectories(record, ids, std::nullopt).Select(ids));
+                          table::PastDirectories(record, ids).Select(ids));
     return Of(selection, record.files, record);
   }
 

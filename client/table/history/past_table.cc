@@ -54,26 +54,17 @@ absl::StatusOr<PastRecord> PastTable::TakeRecord(const std::string& partition) {
 absl::StatusOr<table::PastDirectories> PastTable::DirectoriesOf(const std::string& partition) {
   const TableInfo& table = version_.table;
   const std::string dir = PartitionDirectory(table.location, partition);
-  SKEP_ASSIGN_OR_RETURN(PastRecord past, TakeRecord(partition));
-  acid::Listing listing;
-  if (!past.record.unrecorded.empty()) {
-    // The cleaner records a directory before it moves it, so each is in a listing or a later
-    // record.
-    absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs_, dir);
-    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), dir));
-    listing = *std::move(listed);
+  bool asked = false;
+  const auto fetch = [&]() -> absl::StatusOr<PastRecord> {
+    if (!std::exchange(asked, true)) return TakeRecord(partition);
     SKEP_ASSIGN_OR_RETURN(auto again,
                           core_->GetVersionFiles(table.name, point_, since_, {partition}));
-    past = std::move(again.at(0));
-  }
-  std::optional<std::set<std::string>> later;
-  if (version_.columns_changed || !past.later_outputs.empty())
-    later.emplace(past.later_outputs.begin(), past.later_outputs.end());
-  table::PastDirectories directories(std::move(past.record), version_.write_ids, std::move(later));
+    return std::move(again.at(0));
+  };
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core_->GetTxnSnapshot());
-  directories.AddUnrecorded(
-      *files_, dir, listing, {txns, table.adopted_txn_bound, table.adopted_aborted_txns});
-  return directories;
+  const acid::Visibility visibility{txns, table.adopted_txn_bound, table.adopted_aborted_txns};
+  return table::PastDirectories::Find(
+      fs_, *files_, dir, fetch, version_.write_ids, visibility, version_.columns_changed);
 }
 
 absl::StatusOr<std::unique_ptr<table::Scan>> PastTable::TryScan(

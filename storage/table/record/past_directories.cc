@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/recorded_files.h"
+#include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
 
 namespace skep::table {
 namespace {
@@ -25,12 +28,8 @@ bool HasInputsIn(const acid::Listing& listing, const acid::AcidDirName& output) 
 
 }  // namespace
 
-PastDirectories::PastDirectories(FileRecord record,
-                                 const WriteIdSnapshot& write_ids,
-                                 std::optional<std::set<std::string>> later_outputs)
-    : record_(std::move(record)),
-      listing_(WithRecordedFiles({}, record_.files, write_ids)),
-      later_outputs_(std::move(later_outputs)) {
+PastDirectories::PastDirectories(FileRecord record, const WriteIdSnapshot& write_ids)
+    : record_(std::move(record)), listing_(WithRecordedFiles({}, record_.files, write_ids)) {
   for (acid::AcidDir& dir : listing_.dirs) {
     const auto fingerprint = record_.files.find(dir.name.name + "/");
     if (dir.name.visibility.is_none() &&
@@ -39,6 +38,29 @@ PastDirectories::PastDirectories(FileRecord record,
     outputs_.insert(dir.name.name);
     if (dir.name.kind == acid::DirKind::kBase) dir.metadata = "compacted";
   }
+}
+
+absl::StatusOr<PastDirectories> PastDirectories::Find(
+    fs::FileSystem& fs,
+    fs::FileSystem& with_trash,
+    const std::string& dir,
+    const std::function<absl::StatusOr<PastRecord>()>& fetch,
+    const WriteIdSnapshot& write_ids,
+    const acid::Visibility& visibility,
+    bool columns_changed) {
+  SKEP_ASSIGN_OR_RETURN(PastRecord past, fetch());
+  absl::StatusOr<acid::Listing> listing = acid::Listing();
+  if (!past.record.unrecorded.empty()) {
+    listing = ListDirectory(fs, dir);
+    SKEP_RETURN_IF_ERROR(MissingIfNotFound(listing.status(), dir));
+    // The cleaner records a directory before it moves it, so each is in the listing or in this.
+    SKEP_ASSIGN_OR_RETURN(past, fetch());
+  }
+  PastDirectories found(std::move(past.record), write_ids);
+  if (columns_changed || !past.later_outputs.empty())
+    found.later_outputs_.emplace(past.later_outputs.begin(), past.later_outputs.end());
+  found.AddUnrecorded(with_trash, dir, *listing, visibility);
+  return found;
 }
 
 void PastDirectories::AddUnrecorded(fs::FileSystem& fs,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,17 +19,19 @@ namespace skep::table {
 // is an error instead of fewer rows. Thread-compatible.
 class PastDirectories {
  public:
-  // `later_outputs` is set if the columns have changed since, and names the outputs of compactions
-  // that came after that.
-  PastDirectories(FileRecord record,
-                  const WriteIdSnapshot& write_ids,
-                  std::optional<std::set<std::string>> later_outputs);
+  PastDirectories(FileRecord record, const WriteIdSnapshot& write_ids);
 
-  // Adds what the server has yet to record. `listing` is that of `dir`, and older than the record.
-  void AddUnrecorded(fs::FileSystem& fs,
-                     const std::string& dir,
-                     const acid::Listing& listing,
-                     const acid::Visibility& visibility);
+  // Joins the record of the partition in `dir` with what the server has yet to record there.
+  // `fetch` may be called twice, and must ask the server anew the second time. `with_trash` finds
+  // what has been moved from `fs` to the trash.
+  static absl::StatusOr<PastDirectories> Find(
+      fs::FileSystem& fs,
+      fs::FileSystem& with_trash,
+      const std::string& dir,
+      const std::function<absl::StatusOr<PastRecord>()>& fetch,
+      const WriteIdSnapshot& write_ids,
+      const acid::Visibility& visibility,
+      bool columns_changed);
 
   const std::string& partition() const { return record_.partition; }
   const std::vector<acid::AcidDir>& dirs() const { return listing_.dirs; }
@@ -39,10 +42,15 @@ class PastDirectories {
   FileRecord RecordOf(const acid::Selection& selection) const;
 
  private:
+  void AddUnrecorded(fs::FileSystem& fs,
+                     const std::string& dir,
+                     const acid::Listing& listing,
+                     const acid::Visibility& visibility);
+
   FileRecord record_;
   acid::Listing listing_;
-  std::set<std::string> outputs_;  // of compactions
-  std::optional<std::set<std::string>> later_outputs_;
+  std::set<std::string> outputs_;                       // of compactions
+  std::optional<std::set<std::string>> later_outputs_;  // set if the columns have changed since
 };
 
 }  // namespace skep::table
