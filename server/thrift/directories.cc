@@ -10,12 +10,12 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/tasks.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
 #include "storage/fs/s3_schemes.h"
 #include "storage/model/numbered_location.h"
 #include "storage/table/catalog/external_directories.h"
+#include "storage/table/for_each.h"
 #include "storage/table/inspect/table_links.h"
 
 namespace skep::thrift {
@@ -224,11 +224,9 @@ void CreateDirectories(Caller& caller, const Strings& directories) {
   constexpr size_t kDirectoriesPerThread = 16;
   constexpr size_t kMostThreads = 32;  // so that their syncs overlap
   const Environment& environment = caller.environment();
-  const compact::TaskRunner runner{
-      .threads = std::min(directories.size() / kDirectoriesPerThread + 1, kMostThreads),
-      .poll = [] { return absl::OkStatus(); }};
-  Check(runner.Run(directories.size(), [&](const compact::Task& task) {
-    const std::string directory = fs::WithSchemeOfRoot(environment.roots, directories[task.index]);
+  const size_t threads = std::min(directories.size() / kDirectoriesPerThread + 1, kMostThreads);
+  Check(table::RunOnThreads(threads, directories.size(), [&](size_t i) {
+    const std::string directory = fs::WithSchemeOfRoot(environment.roots, directories[i]);
     return IsInWarehouse(environment, directory) ? environment.fs.CreateDirectories(directory)
                                                  : absl::OkStatus();
   }));

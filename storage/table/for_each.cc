@@ -11,13 +11,11 @@
 #include "storage/fs/location.h"
 
 namespace skep::table {
-namespace {
 
-// One of the threads is the caller's.
 absl::Status RunOnThreads(size_t thread_count,
                           size_t count,
                           const std::function<absl::Status(size_t)>& work) {
-  std::vector<absl::Status> results(thread_count);
+  std::vector<absl::Status> results(std::max<size_t>(1, std::min(thread_count, count)));
   std::atomic<size_t> next = 0;
   const auto run = [&](absl::Status* result) {
     for (size_t index = next++; index < count; index = next++) {
@@ -38,13 +36,11 @@ absl::Status RunOnThreads(size_t thread_count,
   return first;
 }
 
-}  // namespace
-
 absl::Status ForEachIndex(size_t count,
                           const std::function<absl::Status(size_t)>& work,
                           size_t min_count_for_threads) {
   constexpr size_t kThreads = 16;
-  return RunOnThreads(count < min_count_for_threads ? 1 : std::min(count, kThreads), count, work);
+  return RunOnThreads(count < min_count_for_threads ? 1 : kThreads, count, work);
 }
 
 absl::Status ForEachRequest(std::string_view location,

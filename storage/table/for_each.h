@@ -8,8 +8,12 @@
 
 namespace skep::table {
 
-// Calls `work` with each index below `count`, until a call fails. It is for work that mostly waits
-// for the filesystem: with many calls, several run at once so that their syncs overlap.
+// Calls `work` with each index below `count`, until a call fails. One thread is the caller's.
+absl::Status RunOnThreads(size_t thread_count,
+                          size_t count,
+                          const std::function<absl::Status(size_t)>& work);
+
+// The same for work that mostly waits for the filesystem. With many calls, their syncs overlap.
 absl::Status ForEachIndex(size_t count,
                           const std::function<absl::Status(size_t)>& work,
                           size_t min_count_for_threads = 150);
