@@ -21,6 +21,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
 #include "storage/model/file_ownership.h"
 #include "storage/table/record/file_verifier.h"

@@ -16,6 +16,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::client {

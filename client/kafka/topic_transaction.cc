@@ -14,6 +14,7 @@
 #include "skep/merge.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/stream_positions.h"
 #include "storage/remote/uri_file_system.h"
 

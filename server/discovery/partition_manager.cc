@@ -16,6 +16,7 @@
 #include "storage/base/text.h"
 #include "storage/base/thread_executor.h"
 #include "storage/fs/location.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/hive/partition_management.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/partition_value.h"
@@ -25,13 +26,6 @@
 
 namespace skep::thrift {
 namespace {
-
-// The time at which a partition without a creation time was first seen, in seconds. It is attached
-// to the partition. If the catalog does not list that, it is attached to the table, and the
-// partition's name follows the key.
-constexpr char kFirstSeenKey[] = "skep.first_seen.";
-// Likewise on the table: the notification log has been told of that directory.
-constexpr char kAnnouncedKey[] = "skep.announced.";
 
 // Logs what `work` throws.
 void LogFailure(const std::string& table, const std::function<void()>& work) {
@@ -138,12 +132,12 @@ class ManagedTable {
   void AnnounceDirectories() {
     const auto [has_log, marks] = caller_.Read([&](const state::State& state) {
       return std::pair(state.hive_clients().notifications().enabled(),
-                       state.catalog().AttachmentsOf(table_.id, "", kAnnouncedKey));
+                       state.catalog().AttachmentsOf(table_.id, "", kAnnouncedAttachment));
     });
     if (!has_log) return;
     std::set<std::string> announced;
     for (const Attachment& one : marks)
-      announced.insert(one.key.substr(std::size(kAnnouncedKey) - 1));
+      announced.insert(one.key.substr(std::size(kAnnouncedAttachment) - 1));
     Strings added = partitions_.Names({});
     std::erase_if(added, [&](Text name) { return announced.erase(name) > 0 || IsStray(name); });
     const Strings gone(announced.begin(), announced.end());
@@ -157,8 +151,8 @@ class ManagedTable {
   }
 
   void MarkAnnounced(const Strings& names, Text value) {
-    Attach(
-        Transformed(names, [&](Text name) { return Attachment{"", kAnnouncedKey + name, value}; }));
+    Attach(Transformed(
+        names, [&](Text name) { return Attachment{"", kAnnouncedAttachment + name, value}; }));
   }
 
   // In seconds. Those that have none get the present.
@@ -167,8 +161,8 @@ class ManagedTable {
     std::map<std::string, int64_t> times;
     Attachments changes;
     for (Text name : names) {
-      Attachment seen =
-          in_catalog ? Attachment{name, kFirstSeenKey} : Attachment{"", kFirstSeenKey + name};
+      Attachment seen = in_catalog ? Attachment{name, kFirstSeenAttachment}
+                                   : Attachment{"", kFirstSeenAttachment + name};
       const auto [fields, stamp] = caller_.Read([&](const state::State& state) {
         return std::pair(
             std::string(state.catalog().AttachmentOf(table_.id, name, hive::kFieldsKey)),
@@ -187,12 +181,12 @@ class ManagedTable {
   // Of all directories, or of those that are gone, so that one that comes back is a new partition.
   void ForgetTimes(bool all) {
     Attachments stale = caller_.Read([&](const state::State& state) {
-      return state.catalog().AttachmentsOf(table_.id, "", kFirstSeenKey);
+      return state.catalog().AttachmentsOf(table_.id, "", kFirstSeenAttachment);
     });
     if (stale.empty()) return;
     const Strings names = all ? Strings() : partitions_.Names({});
     std::erase_if(stale, [&](const Attachment& one) {
-      return std::ranges::binary_search(names, one.key.substr(std::size(kFirstSeenKey) - 1));
+      return std::ranges::binary_search(names, one.key.substr(std::size(kFirstSeenAttachment) - 1));
     });
     for (Attachment& one : stale) one.value.clear();
     Attach(stale);

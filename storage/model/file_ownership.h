@@ -7,9 +7,6 @@
 
 namespace skep {
 
-// Begins the keys of the attachments in which a move notes its destinations before it copies.
-inline constexpr char kMoveAttachment[] = "skep.move.";
-
 inline constexpr char kTranslatedProperty[] = "TRANSLATED_TO_EXTERNAL";
 
 // Whether it is an external table whose files go when it is dropped.

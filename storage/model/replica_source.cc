@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/model/attachment_keys.h"
 
 namespace skep {
 

@@ -15,11 +15,6 @@ namespace skep {
 inline constexpr char kReplicaProperty[] = "_meta.skep.replica";
 // The source's run, as NoteReplication gave it for that snapshot. Release 0.4.0 did not set it.
 inline constexpr char kReplicaRunProperty[] = "_meta.skep.replica.run";
-// Begins the keys of the attachments in which a source notes where its replicas are.
-inline constexpr char kReplicaAttachment[] = "skep.replica.";
-inline constexpr char kPromotionAttachment[] = "skep.promotion";  // its value is a Promotion
-// Names the table that a failback has put aside for this one, or a lost store's directory.
-inline constexpr char kAsideAttachment[] = "skep.aside";
 // A table that does not exist yet cannot be locked. So a replication locks a made-up database,
 // whose name is this and the real one's.
 inline constexpr char kReplicationLockPrefix[] = "_replication_of_";

@@ -11,9 +11,6 @@
 
 namespace skep {
 
-// Begins the keys of a table's attachments whose values name the reject tables of its streams.
-inline constexpr char kRejectTableAttachment[] = "skep.rejects.";
-
 inline constexpr std::string_view kStreamPositionPrefix = "_meta.ingest.";
 // A restore sets this to the first write id that it decided without the positions of its commit.
 // The operator unsets it.

@@ -11,6 +11,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/trash/past_scan.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/numbered_location.h"

@@ -14,6 +14,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/partition_walk.h"

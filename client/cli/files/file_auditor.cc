@@ -4,6 +4,7 @@
 #include "client/cli/arguments/resource.h"
 #include "client/session/definitions.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::cli {

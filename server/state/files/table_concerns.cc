@@ -9,6 +9,7 @@
 #include "server/state/table_check.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/hive/partition_management.h"
 #include "storage/model/known_properties.h"

@@ -8,6 +8,7 @@
 #include "server/state/history/history.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/history/read_properties.h"
 #include "storage/model/replica_source.h"
 

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/replica_source.h"
@@ -174,7 +175,7 @@ class CopyFinder {
     std::set<std::string> places = {UsualLocation(table_.location)};
     for (const std::string& location : s_.history.FormerLocations(table_.id))
       places.insert(UsualLocation(location));
-    const std::string mark = "skep.successor." + table_.id.ToString();
+    const std::string mark = kSuccessorAttachment + table_.id.ToString();
     for (const auto* tables : {&s_.registry.trashed(), &s_.registry.dropped()}) {
       for (const auto& [id, row] : *tables) {
         const TableRow* const former = s_.registry.RowOfDropped(id);

@@ -14,6 +14,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"

@@ -8,12 +8,11 @@
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
 #include "storage/base/text.h"
+#include "storage/model/attachment_keys.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::state {
 namespace {
-
-constexpr char kTrashAttachment[] = "skep.trash";  // on a dropped table
 
 std::set<std::string> PartitionsBeingWritten(const State::Impl& s, TableId table) {
   std::set<std::string> partitions;
