@@ -46,6 +46,9 @@ void Add(CLI::App& parent,
 
 // `sql`, `ingest`, `load` and `truncate`.
 void DefineWrites(CLI::App& app, const Choose& choose);
+void DefineShow(CLI::App& app, const Choose& choose);
+void DefineExplain(CLI::App& app, const Choose& choose);
+void DefineWatch(CLI::App& app, const Choose& choose);
 
 // Databases, partitions, `alter`, `rename`, `import`, `export` and `upgrade-check`. `show`,
 // `create` and `drop` must be defined.

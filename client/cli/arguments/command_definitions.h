@@ -21,5 +21,6 @@ void DefineCommands(CLI::App& app, const Choose& choose);
 // Validators in CLI11's form: empty if fine, else what is wrong.
 std::string CheckId(const std::string& text);
 std::string CheckSpan(const std::string& text);
+int64_t IdOf(const std::string& text);  // of a text that CheckId has passed
 
 }  // namespace skep::cli
