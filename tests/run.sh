@@ -2,7 +2,7 @@
 # Installs what is missing, builds, runs the tests. Exits non-zero on any failure.
 #
 #   tests/run.sh            the tests, with short seed loops, and the linters; with CI set, a skipped test is a failure
-#   tests/run.sh --readers  also has real Trino, Hive and ORC libraries read generated tables; this is what CI runs
+#   tests/run.sh --readers  also has real Trino, Hive and ORC libraries read generated tables, and tries the Spark jars; CI runs this
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 #   tests/run.sh --tsan     also the tests under ThreadSanitizer
 #   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
@@ -64,7 +64,7 @@ cat build/lint.log
 ((failed == 0))
 
 case "$mode" in
-  --readers) run dev -R readers_generated --no-tests=error ;;
+  --readers) run dev -R 'readers_generated|spark_jars' --no-tests=error ;;
   --asan | --tsan) build_and_test "${mode#--}" ;;
   --interop) run dev -L interop --no-tests=error ;;
   --release)

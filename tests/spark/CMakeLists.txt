@@ -12,3 +12,9 @@ foreach(version 3.5.6 4.3.0)
     set_tests_properties(spark_${version}_${suite} PROPERTIES RESOURCE_LOCK spark_jar)
   endforeach()
 endforeach()
+
+# What CI runs: both jars compile, and one writes and reads.
+skep_python_test(spark_jars interop
+  AGAIN test_writes.Writes.test_each_statement_is_one_version test_reads.Reads.test_filters_skip_row_groups_and_deletes_still_hit
+  LAUNCHER "${CMAKE_CURRENT_SOURCE_DIR}/run.sh" 3.5.6 ENVIRONMENT SKEP_SPARK_MASTER=local SKEP_SPARK_ALSO_BUILD=4)
+set_tests_properties(spark_jars PROPERTIES RESOURCE_LOCK spark_jar)

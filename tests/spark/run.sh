@@ -2,17 +2,20 @@
 # Usage: tests/spark/run.sh VERSION COMMAND...
 #
 # Runs the command with that PySpark on PYTHONPATH, after building the jar for it if a source is newer.
+# SKEP_SPARK_ALSO_BUILD names another line of Spark whose jar is built too.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/../.." && pwd)"
 version="$1"; shift
 line=4
 [[ "$version" != 3.5.* ]] || line=3.5
-jar="$root/build/spark/skep-spark-$line.jar"
 packages="$root/build/deps/servers/spark/$version"
 
-if [[ ! -f "$jar" || -n "$(find "$root/client/spark" "$root/proto/skep" -newer "$jar")" ]]; then
-  mvn --quiet --batch-mode -f "$root/client/spark" -P "spark-$line" package
-fi
+for built in "$line" ${SKEP_SPARK_ALSO_BUILD:-}; do
+  jar="$root/build/spark/skep-spark-$built.jar"
+  if [[ ! -f "$jar" || -n "$(find "$root/client/spark" "$root/proto/skep" -newer "$jar")" ]]; then
+    mvn --quiet --batch-mode -f "$root/client/spark" -P "spark-$built" package
+  fi
+done
 "$root/tests/interop/servers.sh" fetch spark
 [[ -d "$packages/pyspark" ]] ||
   python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$packages" "pyspark==$version"
