@@ -42,7 +42,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "spark": script("cli/spark"),
         "spark_jar": [Path(__file__).parents[1] / "spark/run.sh", "3.5.6", *script("cli/spark_jar")],
         "storage": script("cli/storage"),
-        **({name: script(f"cli/{name}", options.earlier) for name in ("release", "inputs")} if options.earlier else {}),
+        **({name: script(f"cli/{name}", options.earlier) for name in ("release", "inputs", "health")} if options.earlier else {}),
         "metastore": on_system_python("metastore/metastore", "postgres"),
         "endpoint": on_system_python("metastore/endpoint"),
         "failover": on_system_python("metastore/failover"),
