@@ -84,11 +84,14 @@ class Failback(ReplicaCase):
         self.target.fails("look for it in the first site's tables", *self.command())
         self.assertIn("before its promotion", self.target.try_ctl("accept-files", self.table, "--yes").stderr)
         self.target.sql("CREATE TABLE forgotten AS SELECT 1 AS k")
-        (self.place.with_name("forgotten") / "base_0000001").mkdir(parents=True)
+        for name in ("forgotten", "forgotten.v3"):
+            (self.place.with_name(name) / "base_0000001").mkdir(parents=True)
         report = json.loads(self.target.ctl(*self.command()))
         self.assertEqual(report["keptAside"][0]["ownWriteIds"], "1-2")
-        self.assertIn("forgotten belongs to no table", report["warnings"][0])
-        self.assertIn("forgotten: it has had the rows", self.ctl("erase", f"{self.database}.forgotten", "--where", "true", "--dry-run"))
+        erasure = self.ctl("erase", f"{self.database}.forgotten", "--where", "true", "--dry-run")
+        for name, warning in zip(("forgotten", "forgotten.v3"), report["warnings"], strict=True):
+            self.assertIn(f"{name} belongs to no table", warning)
+            self.assertIn(f"{name}: it has had the rows", erasure)
 
     def test_a_suspended_table_goes_aside_and_stops_expiring(self):
         self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d');

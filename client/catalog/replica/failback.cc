@@ -240,14 +240,21 @@ absl::Status NotePredecessors(Session& first,
     const TableId source = SourceIn(plan.second_store, copy);
     if (source.is_none() || !choice.Contains(copy.name) || !IsTransactional(copy.kind)) continue;
     const auto former = std::ranges::find(plan.former, source, &FailbackPlan::Former::successor);
-    const std::string usual = UsualLocation(copy.location);
     if (former != plan.former.end()) {
       SKEP_RETURN_IF_ERROR(
           SetAttachment(first, copy.name, kAsideAttachment, former->aside.ToString()));
-    } else if (std::ranges::count(tables, usual, &TableInfo::location) == 0 &&
-               fs.Stat(usual).ok()) {
-      SKEP_RETURN_IF_ERROR(SetAttachment(first, copy.name, kAsideAttachment, usual));
-      plan.warnings.insert(usual +
+      continue;
+    }
+    const std::string parent = fs::ParentPath(copy.location);
+    SKEP_ASSIGN_OR_RETURN(const auto siblings, fs.List(parent));
+    for (const fs::DirEntry& entry : siblings) {
+      const std::string path = fs::JoinPath(parent, entry.name);
+      if (UsualLocation(path) != UsualLocation(copy.location) ||
+          std::ranges::count(tables, path, &TableInfo::location) > 0)
+        continue;
+      const std::string number = path.substr(UsualLocation(path).size());
+      SKEP_RETURN_IF_ERROR(SetAttachment(first, copy.name, kAsideAttachment + number, path));
+      plan.warnings.insert(path +
                            " belongs to no table, and may have writes that only the first site "
                            "had; register it under another name to look");
     }

@@ -99,8 +99,9 @@ class CopyFinder {
     for (const std::string& location : PlacesOfMoves(s_, table_))
       AddDirectory(location, copies_.moved);
     // It may have the last copy of other rows, so it must not be called a leftover.
-    const std::string_view aside = s_.attachments.Find(table_.id, "", kAsideAttachment);
-    if (aside.find('/') != std::string_view::npos) copies_.reused.emplace(aside);
+    for (const Attachment& aside : s_.attachments.WithPrefix(table_.id, "", kAsideAttachment)) {
+      if (aside.value.find('/') != std::string::npos) copies_.reused.insert(aside.value);
+    }
     AddDroppedTables();
     AddEntries();
     AddLiveTables();
