@@ -14,8 +14,10 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/move_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
+#include "storage/model/numbered_location.h"
 #include "storage/model/snapshot.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/partition_walk.h"
@@ -32,6 +34,8 @@ class WarehouseImport {
 
   absl::StatusOr<std::vector<ImportedTable>> Run() {
     SKEP_ASSIGN_OR_RETURN(directories_, FindTableDirectories(fs_, options_.directory));
+    for (const TableDirectory& one : directories_)
+      by_usual_location_[UsualLocation(one.path)].push_back(one.path);
     for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
     SKEP_RETURN_IF_ERROR(ReadWriteIds());
     SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
@@ -138,6 +142,21 @@ class WarehouseImport {
     return found;
   }
 
+  // NAME and NAME.vN do not show which was dropped or renamed, and which is the table.
+  absl::Status CheckNoRival(const std::string& location) {
+    for (const std::string& other : by_usual_location_[UsualLocation(location)]) {
+      if (other == location || fs::IsCopyOfMove(fs_, other) ||
+          registered_.contains(fs_.Canonical(other).value_or(other)) ||
+          !HasAcidDirectory(other).value_or(true))
+        continue;
+      return MakeError(ErrorReason::kInvalidRequest,
+                       "either " + Printable(location) + " or " + Printable(other) +
+                           " may be this table; import the right directory by itself",
+                       {{"field", "directory"}});
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Import(const TableName& name, ImportedTable& entry) {
     RegisterSpec spec{
         .location = entry.location, .txns = options_.txns, .dry_run = options_.dry_run};
@@ -157,6 +176,7 @@ class WarehouseImport {
             ErrorReason::kTableNotTransactional,
             "it has no base or delta; if it is transactional or external, give its DDL");
       }
+      SKEP_RETURN_IF_ERROR(CheckNoRival(entry.location));
     }
     absl::StatusOr<TableName> valid = MakeTableName(name.database, name.table);
     if (!valid.ok()) return Annotate(valid.status(), "give its DDL with a name and a LOCATION");
@@ -177,6 +197,7 @@ class WarehouseImport {
   std::vector<TableDirectory> directories_;
   std::map<std::string, ddl::CreateTable> definitions_;  // by directory
   std::map<std::string, TableName> registered_;          // by directory
+  std::map<std::string, std::vector<std::string>> by_usual_location_;
   std::map<TableName, std::string> write_ids_;
   std::vector<ImportedTable> report_;
 };

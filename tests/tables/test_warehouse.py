@@ -52,6 +52,15 @@ class Warehouse(DaemonTest):
         wait_for(lambda: self.outcomes(self.home / "warehouse/r.db").get("r.a") == "imported", "the import of a.v1")
         self.assertEqual(self.read("r.a"), [{"k": 1}])
 
+    def test_import_does_not_guess_between_numbered_directories(self):
+        database = self.home / "warehouse/n.db"
+        for key, name in enumerate(("t", "t.v1")):
+            self.unregistered(f"origin.t{key}", [{"k": key}])
+            shutil.copytree(self.home / f"warehouse/origin.db/t{key}", database / name)
+        self.assertIn("import the right directory by itself", self.try_ctl("import", database, "--json").stdout)
+        self.assertEqual(self.outcomes(database / "t.v1"), {"n.t": "imported"})
+        self.assertEqual(self.read("n.t"), [{"k": 1}])
+
     def export(self, table):
         directory = self.home / f"export{next(self.names)}"
         self.ctl("export", table, directory)
