@@ -54,7 +54,8 @@ absl::Status CheckNoStoredPaths(const State::Impl& s, const TableRow& table, std
         fmt::format("its property {} names the old location; change that first", Printable(key)));
   }
   for (const Attachment& attachment : s.attachments.WithPrefix(table.id, "", "")) {
-    if (attachment.value.find(from) == std::string::npos) continue;
+    if (attachment.key.starts_with("skep.") || attachment.value.find(from) == std::string::npos)
+      continue;
     return TableMayNot(table.name,
                        "move",
                        "its SerDe properties name the old location, as Spark's `path` does; copy "
