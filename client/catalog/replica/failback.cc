@@ -53,11 +53,7 @@ class FailbackPlanner {
     SKEP_ASSIGN_OR_RETURN(promoted_, ListReplicable(second_, choice_));
     TableChoice with_aside = choice_;
     for (const TableName& name : choice_.names) with_aside.names.push_back(NameAside(name));
-    absl::StatusOr<SourceSnapshot> taken = SourceSnapshot::Take(first_, {});
-    SKEP_RETURN_IF_ERROR(Annotate(taken.status(), "on " + first_.impl().options().endpoint));
-    at_first_ = *std::move(taken);
-    SKEP_RETURN_IF_ERROR(at_first_.txn->Commit());
-    SKEP_ASSIGN_OR_RETURN(at_first_.tables, ListReadableTablesAndViews(first_));
+    SKEP_RETURN_IF_ERROR(ReadFirstSite());
     SKEP_ASSIGN_OR_RETURN(auto warnings, FindLooseEnds(with_aside));
     std::erase_if(at_first_.tables,
                   [&](const auto& one) { return !with_aside.Contains(one.name); });
@@ -70,6 +66,15 @@ class FailbackPlanner {
   }
 
  private:
+  absl::Status ReadFirstSite() {
+    absl::StatusOr<SourceSnapshot> taken = SourceSnapshot::Take(first_, {});
+    SKEP_RETURN_IF_ERROR(Annotate(taken.status(), "on " + first_.impl().options().endpoint));
+    at_first_ = *std::move(taken);
+    SKEP_RETURN_IF_ERROR(at_first_.txn->Commit());
+    SKEP_ASSIGN_OR_RETURN(at_first_.tables, ListReadableTablesAndViews(first_));
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<std::set<std::string>> FindLooseEnds(const TableChoice& with_aside) const {
     std::set<std::string> warnings;
     for (const TableInfo& table : at_first_.tables) {
@@ -268,6 +273,33 @@ absl::Status CheckMayChangeReplicas(Session& session, const ReplicationOptions& 
   return ReplicaCommitter(session, *txn).Commit({});
 }
 
+// The last round begins when no table of the second site can be written any more.
+absl::Status CopyAndDemote(Session& second,
+                           Session& first,
+                           fs::FileSystem& fs,
+                           const FailbackPlan& plan,
+                           const ReplicationOptions& options,
+                           FailbackResult& result) {
+  for (bool was_writable = true; was_writable;) {
+    const auto round = ReplicateTables(second, first, fs, options);
+    if (compact::IsLossOfFiles(round.status())) {
+      return CannotFailBack(
+          "before you give up a file, look for it in the first site's tables, which are now in " +
+          JoinText(options.tables.Databases(),
+                   ", ",
+                   [](const std::string& name) { return name + kAsideSuffix; }) +
+          ": " + MessageOf(round.status()));
+    }
+    SKEP_RETURN_IF_ERROR(round.status());
+    for (const ReplicatedTable& table : *round) {
+      result.copied_files += table.copied_files;
+      result.copied_bytes += table.copied_bytes;
+    }
+    SKEP_ASSIGN_OR_RETURN(was_writable, Demote(second, first, plan, options));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<FailbackPlan> PlanFailback(Session& second,
@@ -291,23 +323,7 @@ absl::StatusOr<FailbackResult> FailBack(Session& second,
   SKEP_ASSIGN_OR_RETURN(result.plan, PlanFailback(second, first, options.tables));
   options.is_failback = true;
   for (const auto& one : result.plan.former) options.similar[one.successor] = one.table.location;
-  for (bool was_writable = true; was_writable;) {
-    const auto round = ReplicateTables(second, first, fs, options);
-    if (compact::IsLossOfFiles(round.status())) {
-      return CannotFailBack(
-          "before you give up a file, look for it in the first site's tables, which are now in " +
-          JoinText(options.tables.Databases(),
-                   ", ",
-                   [](const std::string& name) { return name + kAsideSuffix; }) +
-          ": " + MessageOf(round.status()));
-    }
-    SKEP_RETURN_IF_ERROR(round.status());
-    for (const ReplicatedTable& table : *round) {
-      result.copied_files += table.copied_files;
-      result.copied_bytes += table.copied_bytes;
-    }
-    SKEP_ASSIGN_OR_RETURN(was_writable, Demote(second, first, plan, options));
-  }
+  SKEP_RETURN_IF_ERROR(CopyAndDemote(second, first, fs, plan, options, result));
   SKEP_RETURN_IF_ERROR(NotePredecessors(first, fs, options.tables, result.plan));
   SKEP_ASSIGN_OR_RETURN(result.tables, PromoteReplicas(first, fs, options));
   return result;
