@@ -149,10 +149,12 @@ class WarehouseImport {
           registered_.contains(fs_.Canonical(other).value_or(other)) ||
           !HasAcidDirectory(other).value_or(true))
         continue;
-      return MakeError(ErrorReason::kInvalidRequest,
-                       "either " + Printable(location) + " or " + Printable(other) +
-                           " may be this table; import the right directory by itself",
-                       {{"field", "directory"}});
+      return MakeError(
+          ErrorReason::kInvalidRequest,
+          "either " + Printable(location) + " or " + Printable(other) +
+              " may be this table; import the right directory by itself, and give the other "
+              "a name with `skepctl register table`",
+          {{"field", "directory"}});
     }
     return absl::OkStatus();
   }

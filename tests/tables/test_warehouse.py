@@ -60,6 +60,8 @@ class Warehouse(DaemonTest):
         self.assertIn("import the right directory by itself", self.try_ctl("import", database, "--json").stdout)
         self.assertEqual(self.outcomes(database / "t.v1"), {"n.t": "imported"})
         self.assertEqual(self.read("n.t"), [{"k": 1}])
+        self.ctl("register", "table", "n.old", database / "t")
+        self.assertEqual(self.outcomes(database), {"n.t": "present", "n.old": "present"})
 
     def export(self, table):
         directory = self.home / f"export{next(self.names)}"
