@@ -85,7 +85,8 @@ void AddLeftDirectories(fs::FileSystem& fs,
   for (const std::string& dir : account.reused_locations()) {
     add(dir,
         false,
-        ": it has had the rows, but a table may use all or part of it; look for them there");
+        ": it has had the rows, but a table may use it, or it may have the only copy of "
+        "others; look for the rows there");
   }
   // The trash is searched last, so a table that is on its way there is found.
   for (const auto& [parent, names] : seen) {

@@ -183,6 +183,7 @@ class Erase(HistoryCase):
     def test_it_names_what_a_move_and_a_view_have_left(self):
         self.sql(f"CREATE TABLE t {PLAIN} AS SELECT 1 AS k, 'MARKER' AS s; CREATE MATERIALIZED VIEW m PARTITIONED ON (s) AS SELECT * FROM t")
         self.ctl("move", "table", self.table, self.place.with_name("moved"))
+        self.assertIn(f"may remain  {self.place}: a move", self.ctl(*self.erase(), "--dry-run"))
         self.fails(f"{self.place}: a move has left a copy", *self.erase())
         shutil.rmtree(self.place)
         self.assertIn("such as s=MARKER; drop the view", self.ctl(*self.erase()))

@@ -106,12 +106,14 @@ class EraseJob {
     list("view", views);
     list("removed", removed_);
     list("remains", remaining_);
+    list("may remain", may_remain_);
     list("not reached", copies);
     const Json json = {{"table", name},
                        {"rows", matches},
                        {"views", views},
                        {"removed", removed_},
                        {"remaining", remaining_},
+                       {"mayRemain", may_remain_},
                        {"notReached", copies},
                        {"dryRun", dry_run}};
     SKEP_RETURN_IF_ERROR(PrintReply(run_, json, text));
@@ -163,8 +165,8 @@ class EraseJob {
       SKEP_ASSIGN_OR_RETURN(const client::OtherCopies copies,
                             client::FindOtherCopies(session_, run_.io().fs, table, roots));
       add(copies.not_reached, not_reached_);
+      add(copies.remaining, run_.global().dry_run ? may_remain_ : remaining_);
       if (run_.global().dry_run) continue;
-      add(copies.remaining, remaining_);
       for (const TableName& view : copies.views) {
         if (std::ranges::count(tables_, view, &client::TableInfo::name) == 0)
           remaining_.push_back(view.ToString() + ": the view was created meanwhile");
@@ -308,6 +310,7 @@ class EraseJob {
   std::vector<client::TableInfo> tables_;  // the table, and then its materialized views
   std::vector<std::string> removed_;
   std::vector<std::string> remaining_;
+  std::vector<std::string> may_remain_;  // of a dry run
   std::vector<std::string> not_reached_;
   std::string awaited_;
 };
