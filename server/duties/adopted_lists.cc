@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/commands.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

@@ -14,7 +14,9 @@ absl::Status WalkTree(FileSystem& fs,
                       absl::FunctionRef<absl::Status(TreeEntry&)> visit,
                       const ListingFailure& on_failure) {
   constexpr int kDeepest = 32;  // below the 40 links after which the kernel gives up
-  std::vector<TreeEntry> pending = {{{"", EntryKind::kDirectory}, top}};
+  std::vector<TreeEntry> pending(1);
+  pending[0].kind = EntryKind::kDirectory;
+  pending[0].path = top;
   while (!pending.empty()) {
     TreeEntry entry = std::move(pending.back());
     pending.pop_back();
