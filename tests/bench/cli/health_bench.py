@@ -35,6 +35,7 @@ class Site:
             (delta := self.home / f"warehouse/large/p={number}" / seed.parent.name).mkdir(parents=True)
             os.link(seed, delta / seed.name)
         run(self.skepctl, "register", "table", "default.large", self.home / "warehouse/large")
+        run(self.skepctl, "sql", "INSERT INTO large VALUES (2, '0')")  # so that it leads the count of deltas
         run(self.skepctl, "backup")
         (self.home / "rows.csv").write_text("k\n" + "1\n" * COMMITS)
 
