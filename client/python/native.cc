@@ -14,6 +14,7 @@
 #include <arrow/record_batch.h>
 #include <arrow/scalar.h>
 #include <nanobind/nanobind.h>
+#include <nanobind/stl/function.h>
 #include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/string.h>
@@ -24,12 +25,14 @@
 #include "client/python/handle.h"
 #include "client/python/shared_write.h"
 #include "client/python/sql.h"
+#include "client/session/pending_compaction.h"
 #include "skep/errors.h"
 #include "skep/merge.h"
 #include "skep/session.h"
 #include "skep/stream_writer.h"
 #include "skep/table_reader.h"
 #include "skep/table_writer.h"
+#include "storage/base/transformed.h"
 
 namespace skep::python {
 namespace {
@@ -276,12 +279,28 @@ void DropTable(const Session& session, const std::string& table, bool purge, int
   Check(session->DropTable(NameOf(table), {.purge = purge, .lock = {milliseconds(wait_ms)}}));
 }
 
-std::tuple<int64_t, bool> Compact(const Session& session,
-                                  const std::string& table,
-                                  const std::string& partition,
-                                  client::CompactionKind kind) {
-  const auto enqueued = Check(session->EnqueueCompaction({NameOf(table), partition, kind}));
-  return {enqueued.id.value(), enqueued.accepted};
+// Returns each compaction's id, whether it is the one that was asked for, and whether it has
+// succeeded. With `on_wait`, which gets the first two, it waits until that raises.
+std::vector<std::tuple<int64_t, bool, bool>> Compact(
+    const Session& handle,
+    const std::string& table,
+    const Strings& partitions,
+    client::CompactionKind kind,
+    const std::optional<std::function<void(int64_t, bool)>>& on_wait) {
+  using Pending = client::PendingCompaction;
+  const auto session = handle.Get();
+  const auto joins = on_wait ? Pending::Joins::kUnstarted : Pending::Joins::kSufficient;
+  auto compactions = Transformed(partitions, [&](const std::string& partition) {
+    return Check(Pending::Enqueue(*session, {NameOf(table), partition, kind}, joins));
+  });
+  const auto keep_waiting = [&](const Pending& one) {
+    (*on_wait)(one.reply().compaction_id(), one.is_own());
+    return absl::OkStatus();
+  };
+  if (on_wait) Check(client::AwaitCompactions(*session, compactions, keep_waiting));
+  return Transformed(compactions, [](const Pending& one) {
+    return std::tuple(one.reply().compaction_id(), one.is_own(), one.succeeded());
+  });
 }
 
 // ---- the module ----
@@ -404,7 +423,7 @@ void DefineSession(nb::module_& module) {
       .def("stream", OpenStream, Unlocked())
       .def("create_table", CreateTable)
       .def("drop_table", DropTable, Unlocked())
-      .def("compact", Compact, Unlocked())
+      .def("compact", Compact, nb::arg(), nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("call", call, Unlocked())
       .def("list", list, Unlocked())
       .def("close", &Session::Close, Unlocked());

@@ -9,9 +9,9 @@
 #include "client/session/event_watch.h"
 #include "client/session/json_calls.h"
 #include "client/session/message_json.h"
+#include "client/session/pending_compaction.h"
 #include "client/session/remote_transaction.h"
 #include "client/session/session_impl.h"
-#include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "storage/base/backoff.h"
@@ -128,17 +128,7 @@ absl::StatusOr<std::unique_ptr<Transaction>> Session::Begin(const BeginOptions& 
 }
 
 absl::StatusOr<EnqueuedCompaction> Session::EnqueueCompaction(const CompactionRequest& request) {
-  SKEP_RETURN_IF_ERROR(CheckText("the partition", request.partition));
-  SKEP_RETURN_IF_ERROR(CheckText("the pool", request.pool));
-  v1::EnqueueCompactionRequest wire_request;
-  wire::ToProto(request.table, wire_request.mutable_table());
-  wire_request.set_partition(request.partition);
-  wire_request.set_type(request.kind == CompactionKind::kMajor   ? v1::COMPACTION_TYPE_MAJOR
-                        : request.kind == CompactionKind::kMinor ? v1::COMPACTION_TYPE_MINOR
-                                                                 : v1::COMPACTION_TYPE_REBALANCE);
-  wire_request.set_pool(request.pool);
-  wire_request.set_bucket_count(request.buckets);
-  SKEP_RETURN_IF_ERROR(AddProperties(request.properties, wire_request.mutable_properties()));
+  SKEP_ASSIGN_OR_RETURN(v1::EnqueueCompactionRequest wire_request, RequestToCompact(request));
   wire_request.set_initiator(impl_->options().host);
   SKEP_ASSIGN_OR_RETURN(v1::EnqueueCompactionResponse answer, impl_->Call(std::move(wire_request)));
   return EnqueuedCompaction{

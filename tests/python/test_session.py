@@ -131,11 +131,10 @@ class Compaction(PackageTest):
             with self.assertRaisesRegex(skep.TemporaryError, f"no major .* the minor compaction {minor.id} is still initiated"):
                 self.session.compact(table, **options)
         start_worker = functools.cache(lambda: self.start_remote_worker("--pool", "late"))
-        get = self.session.compaction
         # The worker starts only when the call has met the minor compaction.
-        with mock.patch.object(self.session, "compaction", lambda number: start_worker() and get(number)):
+        with mock.patch("skep._session.time", monotonic=lambda: start_worker() and 0):
             [major] = self.session.compact(table)
-        self.assertEqual((major.kind, major.published, get(minor.id).published), ("major", True, True))
+        self.assertEqual((major.kind, major.published, self.session.compaction(minor.id).published), ("major", True, True))
 
 
 class Catalog(PackageTest):

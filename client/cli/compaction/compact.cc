@@ -1,7 +1,4 @@
 #include <algorithm>
-#include <set>
-
-#include <absl/strings/ascii.h>
 
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
@@ -9,6 +6,7 @@
 #include "client/cli/compaction/compaction_text.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/session/pending_compaction.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -18,29 +16,16 @@
 namespace skep::cli {
 namespace {
 
+using client::PendingCompaction;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kShortestPause{5};
-constexpr milliseconds kPause{200};
+constexpr milliseconds kPinCheckInterval{200};
 // A visible result is what was asked for; files that nobody reads go within moments of it, so a
 // little patience usually shows the end of it all.
 constexpr milliseconds kCleaningGrace{10'000};
 
 constexpr auto kReady = v1::COMPACTION_STATE_READY_FOR_CLEANING;
 constexpr auto kRefused = v1::COMPACTION_STATE_REFUSED;
-
-struct Queued {
-  std::string partition;
-  v1::EnqueueCompactionResponse enqueued;
-  v1::Compaction last = {};  // as last seen; unset before
-  bool polled = false;
-
-  int64_t id() const { return enqueued.compaction_id(); }
-  v1::CompactionState state() const { return polled ? last.state() : enqueued.state(); }
-  bool decided() const {
-    return state() != v1::COMPACTION_STATE_INITIATED && state() != v1::COMPACTION_STATE_WORKING;
-  }
-};
 
 // The partitions to compact: the one that was named, each one of a partitioned table, or none ("").
 absl::StatusOr<std::vector<std::string>> Partitions(Run& run, const Resource& resource) {
@@ -53,19 +38,20 @@ absl::StatusOr<std::vector<std::string>> Partitions(Run& run, const Resource& re
   return session->ListPartitions(resource.name());
 }
 
-v1::EnqueueCompactionRequest EnqueueRequest(const Resource& resource,
-                                            const std::string& partition,
-                                            const Compact& options) {
-  v1::CompactionType type = v1::COMPACTION_TYPE_UNSPECIFIED;
-  v1::CompactionType_Parse("COMPACTION_TYPE_" + absl::AsciiStrToUpper(options.type), &type);
-  v1::EnqueueCompactionRequest request;
-  *request.mutable_table() = ProtoName(resource.name());
-  request.set_partition(partition);
-  request.set_type(type);
-  request.set_pool(options.pool);
-  request.set_bucket_count(static_cast<int32_t>(options.buckets));
+client::CompactionRequest RequestOf(const Resource& resource,
+                                    const std::string& partition,
+                                    const Compact& options) {
+  using Kind = client::CompactionKind;
+  const std::string type = AsciiLower(options.type);
+  client::CompactionRequest request{.table = resource.name(),
+                                    .partition = partition,
+                                    .kind = type == "major"   ? Kind::kMajor
+                                            : type == "minor" ? Kind::kMinor
+                                                              : Kind::kRebalance,
+                                    .pool = options.pool,
+                                    .buckets = static_cast<int32_t>(options.buckets)};
   if (!options.order_by.empty())
-    (*request.mutable_properties())[std::string(kRebalanceOrderProperty)] = options.order_by;
+    request.properties.emplace(kRebalanceOrderProperty, options.order_by);
   return request;
 }
 
@@ -77,7 +63,8 @@ absl::StatusOr<int> PrintPlans(Run& run,
   std::string text;
   for (const std::string& partition : partitions) {
     v1::PlanCompactionRequest request;
-    *request.mutable_request() = EnqueueRequest(resource, partition, options);
+    SKEP_ASSIGN_OR_RETURN(*request.mutable_request(),
+                          client::RequestToCompact(RequestOf(resource, partition, options)));
     SKEP_ASSIGN_OR_RETURN(const auto plan, run.Call(request));
     text += Printable(ObjectName(resource.name(), partition));
     if (plan.nothing_to_do()) {
@@ -103,28 +90,22 @@ class Compaction {
   absl::StatusOr<int> Start(const std::vector<std::string>& partitions) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
     for (const std::string& partition : partitions) {
-      v1::EnqueueCompactionRequest request = EnqueueRequest(resource_, partition, options_);
-      request.set_initiator(session->impl().options().host);
-      Queued queued{partition};
-      SKEP_ASSIGN_OR_RETURN(queued.enqueued, run_.Call(request));
-      if (!queued.enqueued.accepted()) {
-        SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id()));
-      }
-      Tell(queued);
-      queue_.push_back(std::move(queued));
+      SKEP_ASSIGN_OR_RETURN(PendingCompaction queued,
+                            PendingCompaction::Enqueue(*session,
+                                                       RequestOf(resource_, partition, options_),
+                                                       PendingCompaction::Joins::kSufficient));
+      Tell(queue_.emplace_back(std::move(queued)));
     }
-    return std::any_of(queue_.begin(), queue_.end(), [this](const Queued& q) { return IsLess(q); })
-               ? kConflict
-               : kDone;
+    return std::ranges::all_of(queue_, &PendingCompaction::is_own) ? kDone : kConflict;
   }
 
   absl::Status PrintReplies() {
     Json replies = Json::array();
     for (const auto* list : {&outdone_, &queue_}) {
-      for (const Queued& queued : *list) {
-        SKEP_ASSIGN_OR_RETURN(replies.emplace_back(), JsonOf(queued.enqueued));
-        if (!queued.polled) continue;
-        SKEP_ASSIGN_OR_RETURN(replies.back()["compaction"], JsonOf(queued.last));
+      for (const PendingCompaction& queued : *list) {
+        SKEP_ASSIGN_OR_RETURN(replies.emplace_back(), JsonOf(queued.reply()));
+        if (!options_.wait) continue;
+        SKEP_ASSIGN_OR_RETURN(replies.back()["compaction"], JsonOf(queued.last()));
       }
     }
     const Output output = run_.global().OutputOr(Output::kTable);
@@ -133,7 +114,8 @@ class Compaction {
     } else if (output == Output::kJsonl) {
       for (const Json& reply : replies) run_.io().out << reply.dump() << "\n";
     } else if (output == Output::kName) {
-      for (const Queued& queued : queue_) run_.io().out << queued.id() << "\n";
+      for (const PendingCompaction& queued : queue_)
+        run_.io().out << queued.reply().compaction_id() << "\n";
     }
     return absl::OkStatus();
   }
@@ -148,7 +130,6 @@ class Compaction {
     run_.io().catch_interrupts(true);
     while (true) {
       SKEP_RETURN_IF_ERROR(Ask());
-      SKEP_RETURN_IF_ERROR(GoOnAfterLess());
       const Timestamp now = run_.io().clock.Now();
       ShowProgress(now - start);
       if (AllDecided()) {
@@ -156,7 +137,7 @@ class Compaction {
         if (!AnyReady() || !cleaner_ || now - *visible >= kCleaningGrace)
           return Result(now - start);
         // The server lists directories to answer this, so it is not asked at every poll.
-        if (now - std::max(*visible, pins_checked) >= kPause) {
+        if (now - std::max(*visible, pins_checked) >= kPinCheckInterval) {
           if (ReadersPin()) return Result(now - start);
           pins_checked = now;
         }
@@ -172,7 +153,7 @@ class Compaction {
         return kInterrupted;
       }
       SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
-      session->impl().Sleep(std::clamp<milliseconds>((now - start) / 20, kShortestPause, kPause));
+      session->impl().Sleep(client::CompactionPause(now - start));
     }
   }
 
@@ -187,8 +168,8 @@ class Compaction {
     const auto& duties = reply->duties();
     cleaner_ = duties.cleaner();
     if (duties.workers() > 0 || duties.active_workers() > 0) {
-      const std::string pool = queue_.back().last.pool();
-      if (!pool.empty() && queue_.back().state() == v1::COMPACTION_STATE_INITIATED) {
+      const std::string pool = queue_.back().last().pool();
+      if (!pool.empty() && queue_.back().last().state() == v1::COMPACTION_STATE_INITIATED) {
         run_.Say("waiting for a worker of pool " + Printable(pool));
       }
       return true;
@@ -198,65 +179,42 @@ class Compaction {
     return false;
   }
 
-  void Tell(const Queued& queued) {
+  void Tell(const PendingCompaction& queued) {
     if (run_.global().OutputOr(Output::kTable) != Output::kTable) return;
-    const std::string where = ObjectName(resource_.name(), queued.partition);
-    const std::string id = "compaction " + std::to_string(queued.id());
+    const std::string where = ObjectName(resource_.name(), queued.partition());
+    const std::string id = "compaction " + std::to_string(queued.reply().compaction_id());
     std::string line = id + ": " + type_ + " of " + where + ", queued";
-    if (!queued.enqueued.accepted()) {
-      line = id + " of " + where + " is " + LowerWords(EnumWord(queued.state())) + " already";
-      if (IsLess(queued)) {
-        line += ", a " + LowerWords(EnumWord(queued.last.type())) + " one: a " + type_ +
+    if (!queued.reply().accepted()) {
+      line =
+          id + " of " + where + " is " + LowerWords(EnumWord(queued.reply().state())) + " already";
+      if (!queued.is_own()) {
+        line += ", a " + LowerWords(EnumWord(queued.last().type())) + " one: a " + type_ +
                 " one can be requested when it has ended";
       }
-      if (queued.state() == kReady) line += ", and nothing was written since";
+      if (queued.reply().state() == kReady) line += ", and nothing was written since";
     }
     run_.io().out << Printable(line) << "\n";
   }
 
   absl::Status Ask() {
-    for (Queued& queued : queue_) {
-      if (queued.decided() && queued.state() != kReady) continue;
-      SKEP_ASSIGN_OR_RETURN(queued.last, Get(queued.id()));
-      queued.polled = true;
+    for (PendingCompaction& queued : queue_) {
+      if (!queued.decided() || queued.last().state() == kReady)
+        SKEP_RETURN_IF_ERROR(queued.Refresh());
+      while (queued.decided() && !queued.is_own()) {
+        EndProgress();
+        outdone_.push_back(queued);
+        SKEP_RETURN_IF_ERROR(queued.EnqueueAgain());
+        Tell(queued);
+        SKEP_RETURN_IF_ERROR(queued.Refresh());
+      }
     }
     return absl::OkStatus();
   }
 
-  absl::StatusOr<v1::Compaction> Get(int64_t id) {
-    v1::GetCompactionRequest request;
-    request.set_compaction_id(id);
-    SKEP_ASSIGN_OR_RETURN(const auto reply, run_.Call(request));
-    return reply.compaction();
-  }
-
-  // One was queued already that does less than was asked for.
-  bool IsLess(const Queued& queued) const {
-    if (queued.enqueued.accepted()) return false;
-    if (type_ != "rebalance")
-      return type_ == "major" && queued.last.type() == v1::COMPACTION_TYPE_MINOR;
-    return queued.last.type() != v1::COMPACTION_TYPE_REBALANCE ||
-           queued.last.bucket_count() != options_.buckets || !options_.order_by.empty();
-  }
-
-  // What was asked for comes after it.
-  absl::Status GoOnAfterLess() {
-    std::vector<std::string> again;
-    for (const Queued& queued : queue_) {
-      if (IsLess(queued) && queued.decided())
-        again.push_back(outdone_.emplace_back(queued).partition);
-    }
-    if (again.empty()) return absl::OkStatus();
-    EndProgress();
-    std::erase_if(queue_,
-                  [this](const Queued& queued) { return IsLess(queued) && queued.decided(); });
-    return Start(again).status();
-  }
-
-  bool AllDecided() const { return std::ranges::all_of(queue_, &Queued::decided); }
+  bool AllDecided() const { return std::ranges::all_of(queue_, &PendingCompaction::decided); }
   bool AnyReady() const {
-    return std::any_of(queue_.begin(), queue_.end(), [](const Queued& queued) {
-      return queued.state() == kReady && queued.last.error_message().empty();
+    return std::any_of(queue_.begin(), queue_.end(), [](const PendingCompaction& queued) {
+      return queued.last().state() == kReady && queued.last().error_message().empty();
     });
   }
 
@@ -275,22 +233,18 @@ class Compaction {
   absl::StatusOr<int> Result(milliseconds took) {
     EndProgress();
     int code = kDone;
-    for (const Queued& queued : queue_) {
-      const bool nothing_to_do = queued.last.nothing_to_do();
-      const bool ready = queued.state() == kReady;
-      // A table with NO_CLEANUP ends as refused after its result was published.
-      const bool fine =
-          queued.state() == v1::COMPACTION_STATE_SUCCEEDED ||
-          (ready && queued.last.error_message().empty()) ||
-          (queued.state() == kRefused && (nothing_to_do || queued.last.published_seq() > 0));
-      const std::string outcome = fine && queued.state() == kRefused
+    for (const PendingCompaction& queued : queue_) {
+      const bool nothing_to_do = queued.last().nothing_to_do();
+      const bool ready = queued.last().state() == kReady;
+      const bool fine = queued.succeeded() && (!ready || queued.last().error_message().empty());
+      const std::string outcome = fine && queued.last().state() == kRefused
                                       ? "done, but not cleaned"
-                                      : LowerWords(EnumWord(queued.state()));
-      std::string line = "compaction " + std::to_string(queued.id()) + ": " +
+                                      : LowerWords(EnumWord(queued.last().state()));
+      std::string line = "compaction " + std::to_string(queued.reply().compaction_id()) + ": " +
                          (fine && nothing_to_do ? "nothing to do" : outcome);
-      if (fine || ready) line += BytesClause(queued.last.bytes());
+      if (fine || ready) line += BytesClause(queued.last().bytes());
       if (ready && !fine) {
-        line += "; the result is visible, but cleaning failed: " + queued.last.error_message();
+        line += "; the result is visible, but cleaning failed: " + queued.last().error_message();
       } else if (ready && nothing_to_do) {
         line += "; files from earlier are waiting for the cleaner";
       } else if (ready) {
@@ -299,8 +253,8 @@ class Compaction {
             "(skepctl explain cleaner " +
             resource_.name().ToString() + ")";
         if (!cleaner_) line += "; the cleaner is off (skepctl doctor says why)";
-      } else if (!queued.last.error_message().empty()) {
-        line += ": " + queued.last.error_message();
+      } else if (!queued.last().error_message().empty()) {
+        line += ": " + queued.last().error_message();
       }
       if (!fine) code = kFailed;
       if (fine || !run_.global().quiet) {
@@ -315,13 +269,14 @@ class Compaction {
 
   void ShowProgress(milliseconds elapsed) {
     if (!run_.io().err_is_terminal || run_.global().quiet) return;
-    const auto decided = std::ranges::count_if(queue_, &Queued::decided);
+    const auto decided = std::ranges::count_if(queue_, &PendingCompaction::decided);
     std::string line =
         "compacting " + std::to_string(decided) + "/" + std::to_string(queue_.size());
-    for (const Queued& queued : queue_) {
+    for (const PendingCompaction& queued : queue_) {
       if (queued.decided()) continue;
-      line += " · " + std::to_string(queued.id()) + " " + LowerWords(EnumWord(queued.state()));
-      const std::string percent = PercentDone(queued.last.bytes());
+      line += " · " + std::to_string(queued.reply().compaction_id()) + " " +
+              LowerWords(EnumWord(queued.last().state()));
+      const std::string percent = PercentDone(queued.last().bytes());
       if (!percent.empty()) line += " " + percent;
       break;
     }
@@ -334,7 +289,8 @@ class Compaction {
   }
 
   std::string Names() const {
-    if (queue_.size() == 1) return "compaction " + std::to_string(queue_[0].id()) + " goes";
+    if (queue_.size() == 1)
+      return "compaction " + std::to_string(queue_[0].reply().compaction_id()) + " goes";
     return std::to_string(queue_.size()) + " compactions go";
   }
   std::string Reattach() const {
@@ -347,8 +303,9 @@ class Compaction {
   const Resource resource_;
   const Compact& options_;
   const std::string type_;
-  std::vector<Queued> queue_;
-  std::vector<Queued> outdone_;  // those that did less than was asked for, and have ended
+  std::vector<PendingCompaction> queue_;
+  std::vector<PendingCompaction>
+      outdone_;  // those that did less than was asked for, and have ended
   bool cleaner_ = true;
   bool progress_ = false;
 };

@@ -1,7 +1,6 @@
 """The connection to a server: transactions, tables, compaction and listings."""
 
 import contextlib
-import functools
 import getpass
 import json
 import math
@@ -17,9 +16,8 @@ import pyarrow as pa
 
 from skep import _hive_types, _listings, _native
 from skep._as_of import AsOf, to_message
-from skep._compaction import Request
 from skep._convert import Converter
-from skep._errors import choose, invalid
+from skep._errors import CompactionError, TemporaryError, choose, invalid
 from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
 from skep._native import CompactionKind
 from skep._rows import TimeUnit
@@ -196,14 +194,22 @@ class Session:
             partitions = self.partitions(table)
         else:
             partitions = [partition or ""]
-        enqueue = functools.partial(self._native.compact, table)
-        requests = [Request(kind, functools.partial(enqueue, name, native_kind), self.compaction) for name in partitions]
-        if not wait:
-            return [request.queued() for request in requests]
         deadline = math.inf if timeout is None else time.monotonic() + timeout
-        for request in requests:
-            request.await_turn(deadline)
-        return [request.await_result(deadline) for request in requests]
+
+        def check_deadline(id: int, is_own: bool) -> None:
+            if time.monotonic() >= deadline:
+                raise _unfinished(self.compaction(id), kind, is_own)
+
+        results = []
+        on_wait = check_deadline if wait else None
+        for id, is_own, succeeded in self._native.compact(table, partitions, native_kind, on_wait):
+            results.append(info := self.compaction(id))
+            if not is_own:
+                raise _unfinished(info, kind, is_own)
+            if wait and not succeeded:
+                message = f"compaction {id} of {info.table} ended as {info.state}: {info.error}".removesuffix(": ")
+                raise CompactionError(message, metadata={"compactionId": str(id), "table": info.table})
+        return results
 
     def compaction(self, id: int) -> CompactionInfo:
         return _listings.compaction(self._call("CompactionService.GetCompaction", compactionId=id)["compaction"])
@@ -253,6 +259,17 @@ class Session:
             return _listings.table(past["table"])
         reply = self._call("TableService.GetTable", name=_name(table), txnId=txn_id, knowsPartitionStorage=True)
         return _listings.table(reply["table"])
+
+
+def _unfinished(info: CompactionInfo, wanted: str, is_own: bool) -> TemporaryError:
+    message = f"compaction {info.id} is still {info.state}"
+    if not is_own:
+        target = f"{info.table}/{info.partition}".removesuffix("/")
+        message = (
+            f"no {wanted} compaction of {target} was queued, because the {info.kind} {message}; "
+            "ask again when that has ended"
+        )
+    return TemporaryError(message, metadata={"compactionId": str(info.id)})
 
 
 def _name(table: str | None) -> Json | None:

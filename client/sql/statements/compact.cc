@@ -3,6 +3,7 @@
 #include <map>
 
 #include "client/ddl/create_table.h"
+#include "client/session/pending_compaction.h"
 #include "client/sql/statements/statements.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
@@ -13,40 +14,27 @@
 namespace skep::sql {
 namespace {
 
-absl::Status AwaitCompaction(Context& context, CompactionId id) {
-  using State = client::CompactionStatus::State;
-  const std::string name = "compaction " + std::to_string(id.value());
-  while (!context.interrupted) {
-    SKEP_ASSIGN_OR_RETURN(const client::CompactionStatus status,
-                          context.session().WaitForCompaction(id, std::chrono::milliseconds(200)));
-    if (status.state == State::kReadyForCleaning || status.state == State::kSucceeded)
-      return absl::OkStatus();
-    if (status.nothing_to_do) {
-      context.message += "; " + name + " had nothing to do";
-      return absl::OkStatus();
-    }
-    if (status.state == State::kRefused && status.published) return absl::OkStatus();
-    if (status.decided()) {
-      return MakeError(ErrorReason::kCompactionFailed,
-                       name + " did not succeed: " + status.error,
-                       {{"compactionId", id.ToString()}});
-    }
-  }
-  return absl::CancelledError("interrupted; " + name + " continues");
-}
+using client::PendingCompaction;
 
-// Waits for each compaction that is in the way: it may be of another kind, or older than the last
-// write. The server names an ended one again only if that has done all that is asked for.
-absl::StatusOr<client::EnqueuedCompaction> EnqueueInTurn(Context& context,
-                                                         const client::CompactionRequest& request) {
-  CompactionId awaited;
-  while (true) {
-    SKEP_ASSIGN_OR_RETURN(auto enqueued, context.session().EnqueueCompaction(request));
-    if (enqueued.accepted || enqueued.id == awaited) return enqueued;
-    awaited = enqueued.id;
-    const absl::Status earlier = AwaitCompaction(context, awaited);
-    if (ReasonOf(earlier) != ErrorReason::kCompactionFailed) SKEP_RETURN_IF_ERROR(earlier);
+absl::Status AwaitResults(Context& context, std::span<PendingCompaction> compactions) {
+  const auto name_of = [](const PendingCompaction& one) {
+    return "compaction " + std::to_string(one.last().compaction_id());
+  };
+  SKEP_RETURN_IF_ERROR(
+      client::AwaitCompactions(context.session(), compactions, [&](const PendingCompaction& one) {
+        if (!context.interrupted) return absl::OkStatus();
+        return absl::CancelledError("interrupted; " + name_of(one) + " continues");
+      }));
+  for (const PendingCompaction& one : compactions) {
+    if (!one.succeeded()) {
+      return MakeError(ErrorReason::kCompactionFailed,
+                       name_of(one) + " did not succeed: " + one.last().error_message(),
+                       {{"compactionId", std::to_string(one.last().compaction_id())}});
+    }
+    if (one.last().state() == v1::COMPACTION_STATE_REFUSED && one.last().nothing_to_do())
+      context.message += "; " + name_of(one) + " had nothing to do";
   }
+  return absl::OkStatus();
 }
 
 // Returns the text that ParseRowOrder reads.
@@ -131,20 +119,19 @@ absl::Status Compact(Context& context, const Name& name, const PartitionTerms& t
   if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);
   SKEP_RETURN_IF_ERROR(context.transactions.EndStatement());
   request.table = table.name;
-  std::vector<CompactionId> ids;
+  std::vector<PendingCompaction> compactions;
   for (const std::string& partition : partitions) {
     request.partition = partition;
-    SKEP_ASSIGN_OR_RETURN(
-        const client::EnqueuedCompaction enqueued,
-        wait ? EnqueueInTurn(context, request) : context.session().EnqueueCompaction(request));
-    if (!enqueued.accepted) context.environment.warn(enqueued.message);
-    if (enqueued.accepted || wait) ids.push_back(enqueued.id);
+    SKEP_ASSIGN_OR_RETURN(PendingCompaction one,
+                          PendingCompaction::Enqueue(
+                              context.session(), request, PendingCompaction::Joins::kUnstarted));
+    const bool is_new = one.reply().accepted();
+    if (!is_new && (!wait || one.is_own())) context.environment.warn(one.reply().message());
+    if (is_new || wait) compactions.push_back(std::move(one));
   }
-  context.message = Counted(std::ssize(ids), "compaction") + (wait ? " finished" : " queued");
-  absl::Status status;
-  for (size_t i = 0; wait && status.ok() && i < ids.size(); ++i)
-    status = AwaitCompaction(context, ids[i]);
-  return status;
+  context.message =
+      Counted(std::ssize(compactions), "compaction") + (wait ? " finished" : " queued");
+  return wait ? AwaitResults(context, compactions) : absl::OkStatus();
 }
 
 }  // namespace skep::sql
