@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/fs/file_system.h"
 #include "storage/fs/location.h"
+#include "storage/model/numbered_location.h"
 
 namespace skep::client {
 
@@ -32,6 +33,28 @@ absl::Status CheckPlace(Session& session, const TableName& name, const std::stri
   wire::ToProto(name, place.mutable_request()->mutable_name());
   place.mutable_request()->set_location(location);
   return session.impl().Call(std::move(place)).status();
+}
+
+absl::StatusOr<std::string> FindDefaultPlace(
+    Session& session,
+    const TableName& name,
+    const TableName& judged_as,
+    const std::function<absl::StatusOr<bool>(const std::string&)>& is_usable) {
+  SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(session, name));
+  absl::Status status;
+  int tries_left = 1000;
+  std::string found = FirstFreeLocation(usual, [&](const std::string& location) {
+    const absl::StatusOr<bool> usable = is_usable ? is_usable(location) : true;
+    status = usable.value_or(false) ? CheckPlace(session, judged_as, location) : usable.status();
+    const bool is_taken =
+        !usable.value_or(true) || ReasonOf(status) == ErrorReason::kLocationNotAllowed;
+    return !is_taken || tries_left-- == 0;
+  });
+  if (tries_left >= 0) return status.ok() ? absl::StatusOr<std::string>(std::move(found)) : status;
+  SKEP_RETURN_IF_ERROR(CheckPlace(session, judged_as, usual));
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   usual + " and its numbered alternatives are in use; remove those that are not",
+                   {{"path", usual}});
 }
 
 }  // namespace skep::client

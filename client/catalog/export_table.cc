@@ -21,7 +21,6 @@
 #include "storage/fs/location.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/names.h"
-#include "storage/model/numbered_location.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/source_errors.h"
@@ -255,24 +254,9 @@ ExportSummary Summarize(const ExportManifest& manifest) {
   return summary;
 }
 
-// Like CREATE TABLE, passes over the directories that dropped or renamed tables still hold.
-absl::StatusOr<std::string> FindDefaultPlace(Session& session, const TableName& name) {
-  constexpr int kMostVersions = 1000;
-  SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(session, name));
-  absl::Status refusal;
-  for (int version = 0; version <= kMostVersions; ++version) {
-    std::string location = NumberedLocation(usual, version);
-    absl::Status status = CheckPlace(session, name, location);
-    if (status.ok()) return location;
-    if (ReasonOf(status) != ErrorReason::kLocationNotAllowed) return status;
-    refusal.Update(status);
-  }
-  return refusal;
-}
-
 absl::Status ChooseLocation(Session& session, fs::FileSystem& fs, RegisterSpec& spec) {
   if (spec.location.empty()) {
-    SKEP_ASSIGN_OR_RETURN(spec.location, FindDefaultPlace(session, spec.name));
+    SKEP_ASSIGN_OR_RETURN(spec.location, FindDefaultPlace(session, spec.name, spec.name));
   } else {
     SKEP_RETURN_IF_ERROR(CheckPlace(session, spec.name, spec.location));
   }

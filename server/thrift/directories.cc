@@ -1,6 +1,7 @@
 #include "server/thrift/directories.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -93,27 +94,26 @@ std::string DefaultDirectory(Caller& caller, const TableName& name, TableKind ki
 
 std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
   if (wanted.empty()) return wanted;
-  const auto candidate = [&](int version) { return NumberedLocation(wanted, version); };
   // There, a dropped table has left its files, and the daemon cannot look.
   const bool outside = !IsInWarehouse(caller.environment(), wanted);
-  // Once it has forgotten some of those, only a number that was never given out is safe.
-  const bool forgetful = outside && caller.Read([](const state::State& state) {
-    return state.locations().IsRetired("");
-  });
-  for (int version = forgetful ? caller.WallSeconds() : 0;; ++version) {
-    const bool found = caller.Read([&](const state::State& state) {
+  const int64_t unused_number = caller.WallSeconds();
+  for (std::set<std::string> occupied;;) {
+    const std::string location = caller.Read([&](const state::State& state) {
+      const auto is_free = [&](Text one) {
+        return !occupied.contains(one) &&
+               !((vacancy == Vacancy::kNeverUsed || outside) && state.locations().IsRetired(one)) &&
+               state.catalog().CheckFree({}, one).ok();
+      };
       // If a table lies around them all, the caller gets the error that names it.
-      if (!state.catalog().CheckFree({}, wanted + ".v0").ok()) return false;
-      while (((vacancy == Vacancy::kNeverUsed || outside) &&
-              state.locations().IsRetired(candidate(version))) ||
-             !state.catalog().CheckFree({}, candidate(version)).ok())
-        ++version;
-      return true;
+      if (!state.catalog().CheckFree({}, wanted + ".v0").ok()) return std::string();
+      // Once it has forgotten some retired ones, only a number that was never given out is safe.
+      const bool forgetful = outside && state.locations().IsRetired("");
+      return FirstFreeLocation(wanted, is_free, forgetful ? unused_number : 0);
     });
-    if (!found) return wanted;
-    if (vacancy == Vacancy::kNoTable || outside ||
-        !caller.environment().fs.Stat(candidate(version)).ok())
-      return candidate(version);
+    if (location.empty()) return wanted;
+    if (vacancy == Vacancy::kNoTable || outside || !caller.environment().fs.Stat(location).ok())
+      return location;
+    occupied.insert(location);
   }
 }
 

@@ -5,7 +5,6 @@
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
-#include "storage/model/numbered_location.h"
 
 namespace skep::client {
 namespace {
@@ -23,13 +22,6 @@ ReplicaPlaces::ReplicaPlaces(Session& target,
   for (const TableInfo& table : tables) used_.insert(table.location);
 }
 
-absl::StatusOr<bool> ReplicaPlaces::IsAllowed(const std::string& database,
-                                              const std::string& location) {
-  absl::Status status = CheckPlace(target_, StandInFor(database), location);
-  if (status.ok() || ReasonOf(status) == ErrorReason::kLocationNotAllowed) return status.ok();
-  return status;
-}
-
 absl::Status ReplicaPlaces::Survey(const std::string& database) {
   SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(target_, StandInFor(database)));
   SKEP_RETURN_IF_ERROR(CheckWarehouse(target_, fs_, {usual}));
@@ -41,32 +33,24 @@ absl::Status ReplicaPlaces::Survey(const std::string& database) {
     // One that cannot be read is somebody else's.
     const auto claim = StagingArea::FindClaim(fs_, location).value_or(std::nullopt);
     if (!claim || claim->store != snapshot_.store) continue;
-    SKEP_ASSIGN_OR_RETURN(const bool allowed, IsAllowed(database, location));
-    if (allowed) begun_[claim->table] = location;
+    const absl::Status allowed = CheckPlace(target_, StandInFor(database), location);
+    if (ReasonOf(allowed) == ErrorReason::kLocationNotAllowed) continue;
+    SKEP_RETURN_IF_ERROR(allowed);
+    begun_[claim->table] = location;
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> ReplicaPlaces::PlaceOf(const TableRow& source) {
-  constexpr int kMostNumbers = 1000;
   if (const auto begun = begun_.find(source.id); begun != begun_.end()) return begun->second;
-  SKEP_ASSIGN_OR_RETURN(const std::string usual, DefaultLocationOf(target_, source.name));
-  for (int number = 0; number <= kMostNumbers; ++number) {
-    std::string location = NumberedLocation(usual, number);
-    if (used_.contains(location)) continue;
+  const auto is_empty = [&](const std::string& location) -> absl::StatusOr<bool> {
+    if (used_.contains(location)) return false;
     SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, location));
     // A process that is killed before its claim leaves only the directory for it.
-    const bool is_empty =
-        entries.empty() || (entries.size() == 1 && entries[0].name == StagingArea::kDirectory &&
-                            !StagingArea::FindClaim(fs_, location).value_or(ReplicaSource()));
-    SKEP_ASSIGN_OR_RETURN(const bool allowed,
-                          is_empty ? IsAllowed(source.name.database, location) : false);
-    if (allowed) return location;
-  }
-  SKEP_RETURN_IF_ERROR(CheckPlace(target_, StandInFor(source.name.database), usual));
-  return MakeError(ErrorReason::kLocationNotAllowed,
-                   usual + " and its numbered alternatives are in use; remove those that are not",
-                   {{"path", usual}});
+    return entries.empty() || (entries.size() == 1 && entries[0].name == StagingArea::kDirectory &&
+                               !StagingArea::FindClaim(fs_, location).value_or(ReplicaSource()));
+  };
+  return FindDefaultPlace(target_, source.name, StandInFor(source.name.database), is_empty);
 }
 
 absl::Status ReplicaPlaces::RemoveAbandoned() {

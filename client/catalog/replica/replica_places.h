@@ -28,8 +28,6 @@ class ReplicaPlaces {
   absl::Status RemoveAbandoned();
 
  private:
-  absl::StatusOr<bool> IsAllowed(const std::string& database, const std::string& location);
-
   Session& target_;
   fs::FileSystem& fs_;
   const SourceSnapshot& snapshot_;

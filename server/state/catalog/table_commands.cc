@@ -296,13 +296,9 @@ std::string Catalog::FreeDefaultLocation(const TableName& name,
   // A repeated request must arrive at the location that its first attempt was given.
   const TableRow* table = registry.Find(name);
   if (table != nullptr && UsualLocation(table->location) == location) return table->location;
-  std::string free = location;
-  for (int version = 1;
-       table == nullptr && (registry.IsLeftBehind(free) || occupied.contains(free));
-       ++version) {
-    free = NumberedLocation(location, version);
-  }
-  return free;
+  return FirstFreeLocation(location, [&](const std::string& one) {
+    return table != nullptr || !(registry.IsLeftBehind(one) || occupied.contains(one));
+  });
 }
 
 absl::Status Catalog::CheckFree(const TableName& name, const std::string& location) const {

@@ -29,14 +29,15 @@ const DroppedTableRow* LastDroppedAs(const State::Impl& s, const TableName& name
 }
 
 absl::StatusOr<std::string> LocationForUndrop(const Registry& registry, const TableRow& table) {
-  constexpr int kMostVersions = 1000;
+  const auto is_free = [&](const std::string& location) {
+    return registry.CheckFree(table.name, location, {}).ok();
+  };
   const absl::Status taken = registry.CheckFree(table.name, table.location, {});
   if (taken.ok()) return table.location;
-  for (int version = 1; version <= kMostVersions; ++version) {
-    std::string location = NumberedLocation(UsualLocation(table.location), version);
-    if (registry.CheckFree(table.name, location, {}).ok()) return location;
-  }
-  return absl::Status(taken);
+  // No number helps if the name is taken, or if a table lies around them all.
+  const std::string usual = UsualLocation(table.location);
+  if (!is_free(usual + ".v0")) return taken;
+  return FirstFreeLocation(usual, is_free, 1);
 }
 
 absl::Status NothingToUndrop(const TableName& name) {
