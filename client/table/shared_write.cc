@@ -11,7 +11,6 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/catalog_json.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -52,33 +51,14 @@ absl::Status WithBody(const char* kind, std::string_view text, const Decode& dec
   return BadHandover("a task and its driver disagree; install one version of Skep on every host");
 }
 
-std::string EncodeTicket(const WriteStatement& write,
-                         const std::string& staging,
-                         const std::string& user) {
-  nlohmann::json json = TableToJson(write.table);
-  json["bucketColumns"] = write.table.schema.bucketing.columns;
-  json["buckets"] = write.table.schema.bucketing.count;
-  json["constraints"] = EncodeCatalogValue(write.table.constraints);
-  json["trinoReaders"] = write.table.trino.enabled;
-  json["staging"] = staging;
-  json["writeId"] = write.write_id.value();
-  json["user"] = user;
-  return SealJson(kTicketKind, json);
-}
-
 // The table's location becomes the staging directory.
 absl::Status DecodeTicket(std::string_view ticket, WriteStatement* write, std::string* user) {
   return WithBody(kTicketKind, ticket, [&](const nlohmann::json& json) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(write->table, TableFromJson(json));
-    json.at("bucketColumns").get_to(write->table.schema.bucketing.columns);
-    json.at("buckets").get_to(write->table.schema.bucketing.count);
-    json.at("trinoReaders").get_to(write->table.trino.enabled);
+    SKEP_ASSIGN_OR_RETURN(write->table, DecodeTable(json.at("table")));
     json.at("staging").get_to(write->table.location);
     json.at("user").get_to(*user);
     write->write_id = WriteId(json.at("writeId").get<int64_t>());
-    if (DecodeCatalogValue(json.at("constraints").get<std::string>(), write->table.constraints))
-      return absl::OkStatus();
-    return BadHandover("the task cannot read the table's constraints");
+    return absl::OkStatus();
   });
 }
 
@@ -99,7 +79,11 @@ absl::StatusOr<std::unique_ptr<SharedWrite>> SharedWrite::Open(
   SKEP_RETURN_IF_ERROR(shared->fs_.CreateDirectories(shared->staging_));
   SKEP_RETURN_IF_ERROR(
       fs::WriteSmallFile(shared->fs_, fs::JoinPath(shared->staging_, table::kOpenMarker), ""));
-  shared->ticket_ = EncodeTicket(write, shared->staging_, user);
+  shared->ticket_ = SealJson(kTicketKind,
+                             {{"table", EncodeTable(write.table)},
+                              {"staging", shared->staging_},
+                              {"writeId", write.write_id.value()},
+                              {"user", user}});
   return shared;
 }
 

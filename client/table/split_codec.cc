@@ -93,17 +93,15 @@ absl::StatusOr<Split::Partition> DecodePartition(const SplitJson& json, TableKin
 
 absl::StatusOr<Split> DecodeBody(const SplitJson& json) {
   Split split;
-  SKEP_ASSIGN_OR_RETURN(split.table, TableFromJson(json));
-  split.table.id = TableId(json.value("tableId", int64_t{0}));
-  split.numbering = json.value("numbering", int64_t{0});
+  SKEP_ASSIGN_OR_RETURN(split.table, DecodeTable(json.at("table")));
+  split.numbering = json.at("numbering");
   split.write_ids.ids.high = json.at("high");
   json.at("open").get_to(split.write_ids.ids.open);
   json.at("own").get_to(split.write_ids.own);
   for (const SplitJson& range : json.at("aborted")) {
     split.write_ids.ids.aborted.AddRange(range.at(0), range.at(1));
   }
-  split.is_past = json.contains("pastOf");
-  if (split.is_past) split.table.location = json.at("pastOf");
+  split.is_past = json.at("isPast");
   json.at("columns").get_to(split.columns);
   for (const SplitJson& one : json.at("where")) {
     split.where.push_back({one.at(0), one.at(1), one.at(2)});
@@ -118,14 +116,13 @@ absl::StatusOr<Split> DecodeBody(const SplitJson& json) {
 }  // namespace
 
 std::string EncodeSplit(const Split& split) {
-  SplitJson json = TableToJson(split.table);
-  json["tableId"] = split.table.id.value();
-  json["numbering"] = split.numbering;
-  json["high"] = split.write_ids.ids.high;
-  json["open"] = split.write_ids.ids.open;
-  json["own"] = split.write_ids.own;
-  if (split.is_past) json["pastOf"] = split.table.location;
-  json["columns"] = split.columns;
+  SplitJson json = {{"table", EncodeTable(split.table)},
+                    {"numbering", split.numbering},
+                    {"high", split.write_ids.ids.high},
+                    {"open", split.write_ids.ids.open},
+                    {"own", split.write_ids.own},
+                    {"isPast", split.is_past},
+                    {"columns", split.columns}};
   json["aborted"] = json["where"] = json["partitions"] = SplitJson::array();
   for (const auto& [first, last] : split.write_ids.ids.aborted.intervals()) {
     json["aborted"].push_back({first, last});

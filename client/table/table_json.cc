@@ -1,32 +1,18 @@
 #include "client/table/table_json.h"
 
 #include <utility>
-#include <vector>
 
+#include <absl/strings/escaping.h>
+
+#include "client/session/table_wire.h"
+#include "proto/wire/base_wire.h"
+#include "proto/wire/table_wire.h"
 #include "storage/base/crc32c.h"
-#include "storage/base/status_macros.h"
 
 namespace skep::client {
 namespace {
 
 constexpr int kSealVersion = 1;
-
-nlohmann::json EncodeColumns(const std::vector<Column>& columns) {
-  nlohmann::json list = nlohmann::json::array();
-  for (const Column& column : columns) {
-    list.push_back(nlohmann::json::array({column.name, column.type.ToString()}));
-  }
-  return list;
-}
-
-absl::StatusOr<std::vector<Column>> DecodeColumns(const nlohmann::json& list) {
-  std::vector<Column> columns;
-  for (const nlohmann::json& column : list) {
-    SKEP_ASSIGN_OR_RETURN(HiveType type, ParseStoredType(column.at(1).get<std::string>()));
-    columns.push_back({column.at(0), std::move(type)});
-  }
-  return columns;
-}
 
 std::string OneLine(const nlohmann::json& json) {
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -34,26 +20,24 @@ std::string OneLine(const nlohmann::json& json) {
 
 }  // namespace
 
-nlohmann::json TableToJson(const TableInfo& table) {
-  Properties properties = table.properties;
-  std::erase_if(properties, [](const auto& entry) { return entry.first.starts_with("_meta"); });
-  return {{"table", table.name.ToString()},
-          {"kind", table.kind},
-          {"format", table.format},
-          {"schema", EncodeColumns(table.schema.columns)},
-          {"keys", EncodeColumns(table.schema.partition_columns)},
-          {"properties", properties}};
+std::string EncodeTable(const TableInfo& table) {
+  TableRow row = static_cast<const TableRow&>(table);
+  std::erase_if(row.properties, [](const auto& entry) { return entry.first.starts_with("_meta"); });
+  row.statistics.reset();
+  row.view.reset();
+  row.adopted_aborted_txns.clear();
+  v1::Table message;
+  wire::ToProto(row, &message);
+  message.set_trino_readers(table.trino.enabled);
+  return absl::Base64Escape(message.SerializeAsString());
 }
 
-absl::StatusOr<TableInfo> TableFromJson(const nlohmann::json& json) {
-  TableInfo table;
-  SKEP_ASSIGN_OR_RETURN(table.name, ParseTableName(json.at("table").get<std::string>()));
-  table.kind = json.at("kind");
-  table.format = json.at("format");
-  SKEP_ASSIGN_OR_RETURN(table.schema.columns, DecodeColumns(json.at("schema")));
-  SKEP_ASSIGN_OR_RETURN(table.schema.partition_columns, DecodeColumns(json.at("keys")));
-  json.at("properties").get_to(table.properties);
-  return table;
+absl::StatusOr<TableInfo> DecodeTable(const std::string& text) {
+  std::string bytes;
+  v1::Table message;
+  if (!absl::Base64Unescape(text, &bytes) || !message.ParseFromString(bytes))
+    return wire::BadField("table", "it is damaged");
+  return TableInfoFromProto(message);
 }
 
 std::string SealJson(const char* kind, const nlohmann::json& body) {

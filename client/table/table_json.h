@@ -13,10 +13,9 @@
 
 namespace skep::client {
 
-// The table's name, kind, format, columns and properties.
-nlohmann::json TableToJson(const TableInfo& table);
-// Throws what nlohmann::json throws.
-absl::StatusOr<TableInfo> TableFromJson(const nlohmann::json& json);
+// The server's message for the table in Base64, without what only the planner needs.
+std::string EncodeTable(const TableInfo& table);
+absl::StatusOr<TableInfo> DecodeTable(const std::string& text);
 
 // One line with `body`, its checksum, and the format's version under the name `kind`.
 std::string SealJson(const char* kind, const nlohmann::json& body);
