@@ -20,7 +20,7 @@
 #include "storage/model/numbered_location.h"
 #include "storage/model/snapshot.h"
 #include "storage/remote/uri_file_system.h"
-#include "storage/table/partition_walk.h"
+#include "storage/table/inspect/unread_files.h"
 
 namespace skep::client {
 namespace {
@@ -129,25 +129,12 @@ class WarehouseImport {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<bool> HasAcidDirectory(const std::string& top) {
-    const auto is_acid = [](const fs::DirEntry& entry) {
-      return entry.kind == fs::EntryKind::kDirectory && acid::IsAcidDirName(entry.name);
-    };
-    bool found = false;
-    const auto visit = [&](table::WalkedDirectory& dir) {
-      found = dir.stop = dir.entries.ok() && std::ranges::any_of(*dir.entries, is_acid);
-      return dir.entries.status();
-    };
-    SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs_, top, table::kAnyPartitionLevel, visit));
-    return found;
-  }
-
   // NAME and NAME.vN do not show which was dropped or renamed, and which is the table.
   absl::Status CheckNoRival(const std::string& location) {
     for (const std::string& other : by_usual_location_[UsualLocation(location)]) {
       if (other == location || fs::IsCopyOfMove(fs_, other) ||
           registered_.contains(fs_.Canonical(other).value_or(other)) ||
-          !HasAcidDirectory(other).value_or(true))
+          !table::HasAcidDirectory(fs_, other).value_or(true))
         continue;
       return MakeError(
           ErrorReason::kInvalidRequest,
@@ -172,7 +159,7 @@ class WarehouseImport {
       return absl::OkStatus();
     }
     if (!spec.definition) {
-      SKEP_ASSIGN_OR_RETURN(const bool acid, HasAcidDirectory(entry.location));
+      SKEP_ASSIGN_OR_RETURN(const bool acid, table::HasAcidDirectory(fs_, entry.location));
       if (!acid) {
         return MakeError(
             ErrorReason::kTableNotTransactional,

@@ -135,21 +135,6 @@ absl::Status CreateLocation(fs::FileSystem& fs, const std::string& location) {
       {{"path", location}});
 }
 
-// Whether a transactional table has left its files there. The first partition with files decides.
-bool HasBaseOrDelta(fs::FileSystem& fs, const std::string& location) {
-  bool found = false;
-  const auto visit = [&](table::WalkedDirectory& dir) -> absl::Status {
-    SKEP_RETURN_IF_ERROR(dir.entries.status());
-    for (const fs::DirEntry& entry : *dir.entries) {
-      if (table::IsSkippedEntry(entry) || table::IsPartitionEntry(entry)) continue;
-      found |= entry.kind == fs::EntryKind::kDirectory && acid::IsAcidDirName(entry.name);
-      dir.stop = true;
-    }
-    return absl::OkStatus();
-  };
-  return table::WalkPartitions(fs, location, table::kAnyPartitionLevel, visit).ok() && found;
-}
-
 void ReserveForCreation(const Creation& change);
 
 void MakeDirectory(const Creation& change) {
@@ -164,7 +149,9 @@ void MakeDirectory(const Creation& change) {
     const bool would_own_files = !change->default_location.empty() && change->command.external &&
                                  IsTrue(change->command.properties, kPurgeProperty);
     if (!change->made_directory &&
-        (fs::IsCopyOfMove(fs, location) || (would_own_files && HasBaseOrDelta(fs, location)))) {
+        (fs::IsCopyOfMove(fs, location) ||
+         (would_own_files &&
+          table::HasAcidDirectory(fs, location, /*first_decides=*/true).value_or(false)))) {
       if (!change->default_location.empty() && change->command.write_id.is_none()) {
         change->occupied.insert(location);
         return ReserveForCreation(change);

@@ -8,6 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/table.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::table {
 namespace {
@@ -84,6 +85,22 @@ std::string UnreadFile::ToString() const {
 bool IsSkippedEntry(const fs::DirEntry& entry) {
   return acid::IsHiddenName(entry.name) ||
          (entry.kind == fs::EntryKind::kFile && acid::IsMarkerFile(entry.name));
+}
+
+absl::StatusOr<bool> HasAcidDirectory(fs::FileSystem& fs,
+                                      const std::string& top,
+                                      bool first_decides) {
+  bool found = false;
+  const auto visit = [&](WalkedDirectory& dir) -> absl::Status {
+    SKEP_RETURN_IF_ERROR(dir.entries.status());
+    for (const fs::DirEntry& entry : *dir.entries) {
+      found |= entry.kind == fs::EntryKind::kDirectory && acid::IsAcidDirName(entry.name);
+      dir.stop |= found || (first_decides && !IsSkippedEntry(entry) && !IsPartitionEntry(entry));
+    }
+    return absl::OkStatus();
+  };
+  SKEP_RETURN_IF_ERROR(WalkPartitions(fs, top, kAnyPartitionLevel, visit));
+  return found;
 }
 
 bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry) {

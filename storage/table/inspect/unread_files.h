@@ -28,6 +28,12 @@ struct UnreadFile {
 // True if scans skip `entry` because of its name: a hidden name or a marker.
 bool IsSkippedEntry(const fs::DirEntry& entry);
 
+// Whether a transactional table has left a base or delta in `top` or its partitions. With
+// `first_decides`, only the first partition that has files is looked at.
+absl::StatusOr<bool> HasAcidDirectory(fs::FileSystem& fs,
+                                      const std::string& top,
+                                      bool first_decides = false);
+
 // True if `entry` of `dir` is the empty base that dropping a partition writes.
 bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry);
 
