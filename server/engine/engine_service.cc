@@ -11,11 +11,12 @@ namespace skep::rpc {
 namespace {
 
 template <class Request, class Response>
-loop::Method MakeEngineMethod(const Dependencies& d,
-                              Executor& executor,
-                              const std::string& name,
-                              MethodOptions options,
-                              absl::StatusOr<Response> (*run)(const EngineCall&, const Request&)) {
+void AddEngineMethod(loop::Service& service,
+                     const Dependencies& d,
+                     Executor& executor,
+                     const std::string& name,
+                     MethodOptions options,
+                     absl::StatusOr<Response> (*run)(const EngineCall&, const Request&)) {
   const auto handler = [&d, &executor, run](
                            const Request& request, Context& context, auto*) -> absl::Status {
     SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
@@ -27,16 +28,16 @@ loop::Method MakeEngineMethod(const Dependencies& d,
     });
     return absl::OkStatus();
   };
-  return MakeMethod<Request, Response>("/skep.v1.EngineService/" + name, options, handler);
+  AddMethod<Request, Response>(service, name, handler, options);
 }
 
 }  // namespace
 
 loop::Service MakeEngineService(const Dependencies& d, Executor& scans, Executor& writes) {
   loop::Service service{"skep.v1.EngineService", {}};
-  service.methods.push_back(MakeEngineMethod(d, scans, "PlanScan", {}, PlanScan));
-  service.methods.push_back(MakeEngineMethod(d, writes, "BeginWrite", {.makes = true}, BeginWrite));
-  service.methods.push_back(MakeEngineMethod(d, writes, "FinishWrite", {}, FinishWrite));
+  AddEngineMethod(service, d, scans, "PlanScan", {}, PlanScan);
+  AddEngineMethod(service, d, writes, "BeginWrite", {.makes = true}, BeginWrite);
+  AddEngineMethod(service, d, writes, "FinishWrite", {}, FinishWrite);
   return service;
 }
 

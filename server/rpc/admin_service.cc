@@ -34,9 +34,24 @@ namespace {
 constexpr int kMaxLevel = 10;
 constexpr int kMaxSteps = 200;
 
-absl::Status GetStatus(const ServerFacts& facts,
+void AddArchiveStatus(const meta::ArchiveStatus& status, v1::GetStatusResponse* response) {
+  if (status.last_backup != Timestamp())
+    wire::ToProto(status.last_backup, response->mutable_last_backup_time());
+  if (!status.enabled) return;
+  v1::Archive* archive = response->mutable_archive();
+  archive->set_commit_seq(status.seq.value());
+  wire::ToProto(status.lag, archive->mutable_lag());
+  archive->set_error(wire::WireText(MessageOf(status.error)));
+}
+
+absl::Status GetStatus(const Dependencies& d,
+                       const v1::GetStatusRequest&,
                        Context& context,
                        v1::GetStatusResponse* response) {
+  AddFailoverStatus(d, response);
+  AddRootStatus(d, context.state, response);
+  if (d.archive != nullptr) AddArchiveStatus(d.archive->status(), response);
+  const ServerFacts& facts = d.facts;
   response->set_version(facts.version);
   wire::ToProto(facts.start_time, response->mutable_start_time());
   wire::ToProto(context.now.wall, response->mutable_now_time());
@@ -79,17 +94,8 @@ absl::Status GetStatus(const ServerFacts& facts,
   return absl::OkStatus();
 }
 
-void AddArchiveStatus(const meta::ArchiveStatus& status, v1::GetStatusResponse* response) {
-  if (status.last_backup != Timestamp())
-    wire::ToProto(status.last_backup, response->mutable_last_backup_time());
-  if (!status.enabled) return;
-  v1::Archive* archive = response->mutable_archive();
-  archive->set_commit_seq(status.seq.value());
-  wire::ToProto(status.lag, archive->mutable_lag());
-  archive->set_error(wire::WireText(MessageOf(status.error)));
-}
-
 absl::Status ReportHealth(const Dependencies& d,
+                          const v1::CheckHealthRequest&,
                           Context& context,
                           v1::CheckHealthResponse* response) {
   if (!d.overview) return MakeError(ErrorReason::kNotSupported, "this server has no health checks");
@@ -206,7 +212,8 @@ v1::ExplainCleanerResponse CleanerResponse(const std::vector<duties::CleanerEntr
 
 absl::Status ExplainCleaner(const Dependencies& d,
                             const v1::ExplainCleanerRequest& request,
-                            Context& context) {
+                            Context& context,
+                            v1::ExplainCleanerResponse*) {
   std::optional<TableName> table;
   if (request.has_table()) {
     SKEP_ASSIGN_OR_RETURN(table, wire::FromProto(request.table(), "table"));
@@ -237,7 +244,8 @@ v1::ExplainCompactionResponse DecisionsResponse(
 
 absl::Status ExplainCompaction(const Dependencies& d,
                                const v1::ExplainCompactionRequest& request,
-                               Context& context) {
+                               Context& context,
+                               v1::ExplainCompactionResponse*) {
   SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
@@ -246,7 +254,10 @@ absl::Status ExplainCompaction(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status CreateBackup(const Dependencies& d, Context& context) {
+absl::Status CreateBackup(const Dependencies& d,
+                          const v1::CreateBackupRequest&,
+                          Context& context,
+                          v1::CreateBackupResponse*) {
   if (d.archive == nullptr) return MakeError(ErrorReason::kNotSupported, "this store has no backups");
   // Its backups would push out those of the store that was lost.
   for (const auto& root : d.roots ? d.roots->Statuses() : std::vector<duties::RootStatus>()) {
@@ -266,42 +277,18 @@ absl::Status CreateBackup(const Dependencies& d, Context& context) {
   return absl::OkStatus();
 }
 
-std::string Path(std::string_view method) { return "/skep.v1.AdminService/" + std::string(method); }
-
 }  // namespace
 
 loop::Service MakeAdminService(const Dependencies& d) {
+  const MethodOptions for_operator{.call_class = loop::CallClass::kOperator};
   loop::Service service{"skep.v1.AdminService", {}};
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::GetStatusRequest, v1::GetStatusResponse>(
-      Path("GetStatus"),
-      {.call_class = loop::CallClass::kOperator},
-      [&d](const auto&, Context& context, auto* response) {
-        AddFailoverStatus(d, response);
-        AddRootStatus(d, context.state, response);
-        if (d.archive != nullptr) AddArchiveStatus(d.archive->status(), response);
-        return GetStatus(d.facts, context, response);
-      }));
-  methods.push_back(MakeMethod<v1::CheckHealthRequest, v1::CheckHealthResponse>(
-      Path("CheckHealth"),
-      {.call_class = loop::CallClass::kOperator},
-      [&d](const auto&, Context& context, auto* out) { return ReportHealth(d, context, out); }));
-  methods.push_back(MakeMethod<v1::SeedTransactionIdsRequest, v1::SeedTransactionIdsResponse>(
-      Path("SeedTransactionIds"), {}, SeedTransactionIds));
-  methods.push_back(MakeMethod<v1::ExplainLockRequest, v1::ExplainLockResponse>(
-      Path("ExplainLock"), {.call_class = loop::CallClass::kOperator}, ExplainLock));
-  methods.push_back(MakeMethod<v1::ExplainCleanerRequest, v1::ExplainCleanerResponse>(
-      Path("ExplainCleaner"), {}, [&d](const auto& request, Context& context, auto*) {
-        return ExplainCleaner(d, request, context);
-      }));
-  methods.push_back(MakeMethod<v1::ExplainCompactionRequest, v1::ExplainCompactionResponse>(
-      Path("ExplainCompaction"), {}, [&d](const auto& request, Context& context, auto*) {
-        return ExplainCompaction(d, request, context);
-      }));
-  methods.push_back(MakeMethod<v1::CreateBackupRequest, v1::CreateBackupResponse>(
-      Path("CreateBackup"), {}, [&d](const auto&, Context& context, auto*) {
-        return CreateBackup(d, context);
-      }));
+  AddMethod(service, "GetStatus", GetStatus, d, for_operator);
+  AddMethod(service, "CheckHealth", ReportHealth, d, for_operator);
+  AddMethod(service, "SeedTransactionIds", SeedTransactionIds);
+  AddMethod(service, "ExplainLock", ExplainLock, for_operator);
+  AddMethod(service, "ExplainCleaner", ExplainCleaner, d);
+  AddMethod(service, "ExplainCompaction", ExplainCompaction, d);
+  AddMethod(service, "CreateBackup", CreateBackup, d);
   AddFailoverMethods(d, service);
   AddRootMethods(d, service);
   AddMoveMethods(d, service);

@@ -84,33 +84,22 @@ v1::PlanCompactionResponse PlanResponse(const state::PlannedCompaction& plan) {
 
 absl::Status PlanCompaction(const Dependencies& d,
                             const v1::PlanCompactionRequest& request,
-                            Context& context) {
+                            Context& context,
+                            v1::PlanCompactionResponse*) {
   SKEP_ASSIGN_OR_RETURN(state::EnqueueCompaction command, wire::FromProto(request.request()));
   d.directories.PlanCompaction(std::move(command), context.DeferResult(d.port, PlanResponse));
   return absl::OkStatus();
-}
-
-std::string Path(std::string_view method) {
-  return "/skep.v1.CompactionService/" + std::string(method);
 }
 
 }  // namespace
 
 loop::Service MakeCompactionService(const Dependencies& d) {
   loop::Service service{"skep.v1.CompactionService", {}};
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::EnqueueCompactionRequest, v1::EnqueueCompactionResponse>(
-      Path("EnqueueCompaction"), {.makes = true}, Enqueue));
-  methods.push_back(MakeMethod<v1::GetCompactionRequest, v1::GetCompactionResponse>(
-      Path("GetCompaction"), {}, Get));
-  methods.push_back(MakeMethod<v1::ListCompactionsRequest, v1::ListCompactionsResponse>(
-      Path("ListCompactions"), {}, List));
-  methods.push_back(MakeMethod<v1::CancelCompactionRequest, v1::CancelCompactionResponse>(
-      Path("CancelCompaction"), {}, Cancel));
-  methods.push_back(MakeMethod<v1::PlanCompactionRequest, v1::PlanCompactionResponse>(
-      Path("PlanCompaction"), {}, [&d](const auto& request, Context& context, auto*) {
-        return PlanCompaction(d, request, context);
-      }));
+  AddMethod(service, "EnqueueCompaction", Enqueue, {.makes = true});
+  AddMethod(service, "GetCompaction", Get);
+  AddMethod(service, "ListCompactions", List);
+  AddMethod(service, "CancelCompaction", Cancel);
+  AddMethod(service, "PlanCompaction", PlanCompaction, d);
   return service;
 }
 

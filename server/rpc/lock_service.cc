@@ -146,25 +146,16 @@ absl::Status List(const v1::ListLocksRequest& request,
   return absl::OkStatus();
 }
 
-std::string Path(std::string_view method) { return "/skep.v1.LockService/" + std::string(method); }
-
 }  // namespace
 
 loop::Service MakeLockService() {
+  const MethodOptions reserved{.call_class = loop::CallClass::kReserved, .registered = kHot};
   loop::Service service{"skep.v1.LockService", {}};
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::AcquireLocksRequest, v1::AcquireLocksResponse>(
-      Path("AcquireLocks"), {.registered = kHot, .waits = true, .makes = true}, Acquire));
-  methods.push_back(MakeMethod<v1::CheckLockRequest, v1::CheckLockResponse>(
-      Path("CheckLock"), {.registered = kHot}, Check));
-  methods.push_back(MakeMethod<v1::ReleaseLockRequest, v1::ReleaseLockResponse>(
-      Path("ReleaseLock"),
-      {.call_class = loop::CallClass::kReserved, .registered = kHot},
-      Release));
-  methods.push_back(MakeMethod<v1::LockViewRebuildRequest, v1::LockViewRebuildResponse>(
-      Path("LockViewRebuild"), {}, LockView));
-  methods.push_back(MakeMethod<v1::ListLocksRequest, v1::ListLocksResponse>(
-      Path("ListLocks"), {.call_class = loop::CallClass::kOperator}, List));
+  AddMethod(service, "AcquireLocks", Acquire, {.registered = kHot, .waits = true, .makes = true});
+  AddMethod(service, "CheckLock", Check, {.registered = kHot});
+  AddMethod(service, "ReleaseLock", Release, reserved);
+  AddMethod(service, "LockViewRebuild", LockView);
+  AddMethod(service, "ListLocks", List, {.call_class = loop::CallClass::kOperator});
   return service;
 }
 

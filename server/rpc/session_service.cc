@@ -59,8 +59,9 @@ loop::SessionMethod MethodFor(const FieldDescriptor* field, Methods* methods) {
   method.field = field->number();
   method.txn_field = TxnFieldOf(request);
   if (request == v1::BeginTransactionRequest::descriptor()) {
-    method.method = MakeMethod<v1::BeginTransactionRequest, v1::BeginTransactionResponse>(
-        "/skep.v1.SessionService/BeginTransaction", {.makes = true}, BeginTransaction);
+    loop::Service session{"skep.v1.SessionService", {}};
+    AddMethod(session, "BeginTransaction", BeginTransaction, {.makes = true});
+    method.method = std::move(session.methods.front());
     method.give_request_id = GiveBeginRequestId;
     return method;
   }

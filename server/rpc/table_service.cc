@@ -28,7 +28,8 @@ namespace {
 
 absl::Status Create(const Dependencies& d,
                     const v1::CreateTableRequest& request,
-                    Context& context) {
+                    Context& context,
+                    v1::CreateTableResponse*) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
   const auto database = context.state.catalog().FindDatabase(command.name.database);
   CreateTable(d,
@@ -166,7 +167,10 @@ absl::Status ListPartitions(const v1::ListPartitionsRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status Drop(const Dependencies& d, const v1::DropTableRequest& request, Context& context) {
+absl::Status Drop(const Dependencies& d,
+                  const v1::DropTableRequest& request,
+                  Context& context,
+                  v1::DropTableResponse*) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
   const auto drop = [name, txn = TxnId(request.txn_id()), lock = LockId(request.lock_id())](
@@ -221,7 +225,8 @@ v1::ListDirectoriesResponse DirectoriesResponse(const std::vector<duties::Direct
 
 absl::Status ListDirectories(const Dependencies& d,
                              const v1::ListDirectoriesRequest& request,
-                             Context& context) {
+                             Context& context,
+                             v1::ListDirectoriesResponse*) {
   SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
   SKEP_ASSIGN_OR_RETURN(std::string partition,
                         wire::PartitionFromProto(request.partition(), "partition"));
@@ -230,47 +235,32 @@ absl::Status ListDirectories(const Dependencies& d,
   return absl::OkStatus();
 }
 
-std::string Path(std::string_view method) { return "/skep.v1.TableService/" + std::string(method); }
-
 }  // namespace
 
 loop::Service MakeTableService(const Dependencies& d) {
   loop::Service service{"skep.v1.TableService", {}};
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::CreateTableRequest, v1::CreateTableResponse>(
-      Path("CreateTable"), {.makes = true}, [&d](const auto& request, Context& context, auto*) {
-        return Create(d, request, context);
-      }));
-  methods.push_back(MakeMethod<v1::RegisterTableRequest, v1::RegisterTableResponse>(
-      Path("RegisterTable"), {.makes = true}, [&d](const auto& request, Context& context, auto*) {
+  AddMethod(service, "CreateTable", Create, d, {.makes = true});
+  AddMethod<v1::RegisterTableRequest, v1::RegisterTableResponse>(
+      service,
+      "RegisterTable",
+      [&d](const auto& request, Context& context, auto*) {
         return Register(d, request, context, RegisterTable);
-      }));
-  methods.push_back(MakeMethod<v1::InspectTableRequest, v1::InspectTableResponse>(
-      Path("InspectTable"), {}, [&d](const auto& request, Context& context, auto*) {
+      },
+      {.makes = true});
+  AddMethod<v1::InspectTableRequest, v1::InspectTableResponse>(
+      service, "InspectTable", [&d](const auto& request, Context& context, auto*) {
         return Register(d, request.request(), context, InspectTable, request.place_only());
-      }));
-  methods.push_back(MakeMethod<v1::GetTableRequest, v1::GetTableResponse>(
-      Path("GetTable"), {}, [&d](const auto& request, Context& context, auto* response) {
-        return Get(d, request, context, response);
-      }));
-  methods.push_back(
-      MakeMethod<v1::ListTablesRequest, v1::ListTablesResponse>(Path("ListTables"), {}, List));
-  methods.push_back(MakeMethod<v1::ListPartitionsRequest, v1::ListPartitionsResponse>(
-      Path("ListPartitions"), {}, ListPartitions));
-  methods.push_back(MakeMethod<v1::DropTableRequest, v1::DropTableResponse>(
-      Path("DropTable"), {.makes = true}, [&d](const auto& request, Context& context, auto*) {
-        return Drop(d, request, context);
-      }));
-  methods.push_back(MakeMethod<v1::SetTablePropertiesRequest, v1::SetTablePropertiesResponse>(
-      Path("SetTableProperties"), {.makes = true}, SetProperties));
-  methods.push_back(MakeMethod<v1::ListDirectoriesRequest, v1::ListDirectoriesResponse>(
-      Path("ListDirectories"), {}, [&d](const auto& request, Context& context, auto*) {
-        return ListDirectories(d, request, context);
-      }));
-  AddWriteIdMethods(&service);
-  AddDatabaseMethods(d, &service);
-  AddUpdateMethods(d, &service);
-  AddFileMethods(d, &service);
+      });
+  AddMethod(service, "GetTable", Get, d);
+  AddMethod(service, "ListTables", List);
+  AddMethod(service, "ListPartitions", ListPartitions);
+  AddMethod(service, "DropTable", Drop, d, {.makes = true});
+  AddMethod(service, "SetTableProperties", SetProperties, {.makes = true});
+  AddMethod(service, "ListDirectories", ListDirectories, d);
+  AddWriteIdMethods(service);
+  AddDatabaseMethods(d, service);
+  AddUpdateMethods(d, service);
+  AddFileMethods(d, service);
   AddHistoryMethods(d, service);
   AddReplicaMethods(d, service);
   return service;

@@ -1,4 +1,3 @@
-#include <functional>
 #include <utility>
 
 #include "proto/wire/base_wire.h"
@@ -187,42 +186,28 @@ absl::Status GetSnapshot(const v1::GetSnapshotRequest& request,
   return absl::OkStatus();
 }
 
-std::string Path(std::string_view method) {
-  return "/skep.v1.TransactionService/" + std::string(method);
-}
-
 }  // namespace
 
-loop::Service MakeTransactionService(const Dependencies& dependencies) {
+loop::Service MakeTransactionService(const Dependencies& d) {
   using loop::CallClass;
+  const MethodOptions reserved{.call_class = CallClass::kReserved, .registered = kHot};
   loop::Service service{"skep.v1.TransactionService", {}};
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::OpenTransactionsRequest, v1::OpenTransactionsResponse>(
-      Path("OpenTransactions"), {.registered = kHot, .makes = true}, Open));
-  methods.push_back(MakeMethod<v1::GetTransactionRequest, v1::GetTransactionResponse>(
-      Path("GetTransaction"), {.call_class = CallClass::kOperator}, Get));
-  methods.push_back(MakeMethod<v1::ListTransactionsRequest, v1::ListTransactionsResponse>(
-      Path("ListTransactions"), {.call_class = CallClass::kOperator}, List));
-  methods.push_back(MakeMethod<v1::HeartbeatTransactionsRequest, v1::HeartbeatTransactionsResponse>(
-      Path("HeartbeatTransactions"),
-      {.call_class = CallClass::kReserved, .registered = kHot},
-      Heartbeat));
-  methods.push_back(MakeMethod<v1::CommitTransactionRequest, v1::CommitTransactionResponse>(
-      Path("CommitTransaction"),
-      {.call_class = CallClass::kReserved, .registered = kHot},
-      std::bind_front(CommitTransaction, std::cref(dependencies))));
-  methods.push_back(MakeMethod<v1::AbortTransactionsRequest, v1::AbortTransactionsResponse>(
-      Path("AbortTransactions"), {.call_class = CallClass::kReserved, .registered = kHot}, Abort));
-  methods.push_back(MakeMethod<v1::AddPartitionsRequest, v1::AddPartitionsResponse>(
-      Path("AddPartitions"), {.registered = kHot, .makes = true}, AddPartitions));
-  methods.push_back(MakeMethod<v1::GetSnapshotRequest, v1::GetSnapshotResponse>(
-      Path("GetSnapshot"),
-      {.registered = kHot},
+  AddMethod(service, "OpenTransactions", Open, {.registered = kHot, .makes = true});
+  AddMethod(service, "GetTransaction", Get, {.call_class = CallClass::kOperator});
+  AddMethod(service, "ListTransactions", List, {.call_class = CallClass::kOperator});
+  AddMethod(service, "HeartbeatTransactions", Heartbeat, reserved);
+  AddMethod(service, "CommitTransaction", CommitTransaction, d, reserved);
+  AddMethod(service, "AbortTransactions", Abort, reserved);
+  AddMethod(service, "AddPartitions", AddPartitions, {.registered = kHot, .makes = true});
+  AddMethod<v1::GetSnapshotRequest, v1::GetSnapshotResponse>(
+      service,
+      "GetSnapshot",
       [encoded = EncodedLists()](const v1::GetSnapshotRequest& request,
                                  Context& context,
                                  v1::GetSnapshotResponse* response) mutable {
         return GetSnapshot(request, context, encoded, response);
-      }));
+      },
+      {.registered = kHot});
   return service;
 }
 

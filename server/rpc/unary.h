@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,6 +13,8 @@
 #include "server/rpc/ticket.h"
 
 namespace skep::rpc {
+
+struct Dependencies;
 
 // What a handler may use beside its messages.
 struct Context {
@@ -121,12 +124,35 @@ struct MethodOptions {
 };
 
 template <class Request, class Response, class Handler>
-loop::Method MakeMethod(std::string path, MethodOptions options, Handler handler) {
-  return {std::move(path),
-          options.call_class,
-          options.registered,
-          options.waits,
-          Unary<Request, Response, Handler>(std::move(handler), options.makes)};
+void AddMethod(loop::Service& service,
+               const std::string& name,
+               Handler handler,
+               MethodOptions options = {}) {
+  service.methods.push_back({"/" + service.name + "/" + name,
+                             options.call_class,
+                             options.registered,
+                             options.waits,
+                             Unary<Request, Response, Handler>(std::move(handler), options.makes)});
+}
+
+// A plain function's parameters say what the messages are.
+template <class Request, class Response>
+void AddMethod(loop::Service& service,
+               const std::string& name,
+               absl::Status (*handler)(const Request&, Context&, Response*),
+               MethodOptions options = {}) {
+  AddMethod<Request, Response, decltype(handler)>(service, name, handler, options);
+}
+
+// `dependencies` must outlive the service.
+template <class Request, class Response>
+void AddMethod(loop::Service& service,
+               const std::string& name,
+               absl::Status (*handler)(const Dependencies&, const Request&, Context&, Response*),
+               const Dependencies& dependencies,
+               MethodOptions options = {}) {
+  AddMethod<Request, Response>(
+      service, name, std::bind_front(handler, std::cref(dependencies)), options);
 }
 
 }  // namespace skep::rpc

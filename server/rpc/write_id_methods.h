@@ -5,6 +5,6 @@
 namespace skep::rpc {
 
 // AllocateWriteIds, GetValidWriteIds and AdoptWriteIds of TableService.
-void AddWriteIdMethods(loop::Service* service);
+void AddWriteIdMethods(loop::Service& service);
 
 }  // namespace skep::rpc

@@ -1,7 +1,6 @@
 #include "server/rpc/methods/database_methods.h"
 
 #include <algorithm>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -127,20 +126,11 @@ absl::Status ListDatabases(const v1::ListDatabasesRequest& request,
 
 }  // namespace
 
-void AddDatabaseMethods(const Dependencies& dependencies, loop::Service* service) {
-  const std::string prefix = "/" + service->name + "/";
-  service->methods.push_back(MakeMethod<v1::CreateDatabaseRequest, v1::CreateDatabaseResponse>(
-      prefix + "CreateDatabase",
-      {.makes = true},
-      std::bind_front(CreateDatabase, std::cref(dependencies))));
-  service->methods.push_back(MakeMethod<v1::UpdateDatabaseRequest, v1::UpdateDatabaseResponse>(
-      prefix + "UpdateDatabase",
-      {.makes = true},
-      std::bind_front(UpdateDatabase, std::cref(dependencies))));
-  service->methods.push_back(MakeMethod<v1::DropDatabaseRequest, v1::DropDatabaseResponse>(
-      prefix + "DropDatabase", {}, DropDatabase));
-  service->methods.push_back(MakeMethod<v1::ListDatabasesRequest, v1::ListDatabasesResponse>(
-      prefix + "ListDatabases", {}, ListDatabases));
+void AddDatabaseMethods(const Dependencies& d, loop::Service& service) {
+  AddMethod(service, "CreateDatabase", CreateDatabase, d, {.makes = true});
+  AddMethod(service, "UpdateDatabase", UpdateDatabase, d, {.makes = true});
+  AddMethod(service, "DropDatabase", DropDatabase);
+  AddMethod(service, "ListDatabases", ListDatabases);
 }
 
 }  // namespace skep::rpc

@@ -6,6 +6,6 @@
 namespace skep::rpc {
 
 // Adds TableService's CreateDatabase, DropDatabase and ListDatabases.
-void AddDatabaseMethods(const Dependencies& dependencies, loop::Service* service);
+void AddDatabaseMethods(const Dependencies& dependencies, loop::Service& service);
 
 }  // namespace skep::rpc

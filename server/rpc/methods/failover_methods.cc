@@ -17,7 +17,20 @@ std::optional<meta::FailoverStatus> FailoverOf(const Dependencies& d) {
   return d.store != nullptr ? d.store->Failover() : std::nullopt;
 }
 
-absl::Status HandOver(const Dependencies& d, const std::string& successor) {
+absl::Status FindActive(const Dependencies& d,
+                        const v1::FindActiveRequest&,
+                        Context&,
+                        v1::FindActiveResponse* response) {
+  response->set_store_id(d.facts.store_id);
+  response->set_epoch(FailoverOf(d).value_or(meta::FailoverStatus()).epoch);
+  return absl::OkStatus();
+}
+
+absl::Status HandOver(const Dependencies& d,
+                      const v1::HandOverRequest& request,
+                      Context&,
+                      v1::HandOverResponse*) {
+  const std::string& successor = request.successor();
   const std::optional<meta::FailoverStatus> status = FailoverOf(d);
   if (!status) {
     return MakeError(ErrorReason::kOperationNotAllowed,
@@ -66,20 +79,9 @@ void AddFailoverStatus(const Dependencies& dependencies, v1::GetStatusResponse* 
   }
 }
 
-void AddFailoverMethods(const Dependencies& dependencies, loop::Service& admin) {
-  const Dependencies& d = dependencies;
-  admin.methods.push_back(MakeMethod<v1::FindActiveRequest, v1::FindActiveResponse>(
-      "/skep.v1.AdminService/FindActive",
-      {.call_class = loop::CallClass::kOperator},
-      [&d](const auto&, Context&, auto* response) {
-        response->set_store_id(d.facts.store_id);
-        response->set_epoch(FailoverOf(d).value_or(meta::FailoverStatus()).epoch);
-        return absl::OkStatus();
-      }));
-  admin.methods.push_back(MakeMethod<v1::HandOverRequest, v1::HandOverResponse>(
-      "/skep.v1.AdminService/HandOver",
-      {.call_class = loop::CallClass::kOperator},
-      [&d](const auto& request, Context&, auto*) { return HandOver(d, request.successor()); }));
+void AddFailoverMethods(const Dependencies& d, loop::Service& admin) {
+  AddMethod(admin, "FindActive", FindActive, d, {.call_class = loop::CallClass::kOperator});
+  AddMethod(admin, "HandOver", HandOver, d, {.call_class = loop::CallClass::kOperator});
 }
 
 }  // namespace skep::rpc

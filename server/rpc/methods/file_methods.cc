@@ -53,60 +53,58 @@ v1::FileProblem::Kind ProblemKindToProto(table::FileProblem::Kind kind) {
 }
 
 template <class AuditRequest, class AuditResponse>
-loop::Method MakeAuditMethod(const Dependencies& d, std::string path, duties::AuditMode mode) {
-  const auto handler = [&d, mode](
-                           const AuditRequest& request, Context& context, auto*) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
-    SKEP_ASSIGN_OR_RETURN(std::string partition,
-                          wire::PartitionFromProto(request.partition(), "partition"));
-    const TableRow* const row = context.state.catalog().FindTable(table);
-    if (row != nullptr && mode == duties::AuditMode::kAccept && IsReplica(*row)) {
-      return state::TableMayNot(table,
-                                "accept other files for",
-                                "it is a replica; drop it with DROP TABLE, and replicate again");
-    }
-    std::vector<std::string> suspects;
-    if constexpr (std::is_same_v<AuditRequest, v1::CheckFilesRequest>) {
-      constexpr int kMaxSuspects = 1'000;
-      SKEP_RETURN_IF_ERROR(
-          wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
-      suspects.assign(request.suspect_files().begin(), request.suspect_files().end());
-    }
-    auto reply = [ticket = context.Defer(d.port),
-                  mode](const absl::StatusOr<duties::AuditReport>& report) mutable {
-      if (!report.ok()) return ticket.Refuse(report.status());
-      const bool accepts = mode == duties::AuditMode::kAccept;
-      if ((accepts || report->problems.empty()) && !report->unreadable.ok()) {
-        return ticket.Refuse(report->unreadable);
-      }
-      AuditResponse response;
-      response.set_problem_count(report->problem_count);
-      for (const duties::AuditReport::Problem& problem : report->problems) {
-        v1::FileProblem* to = response.add_problems();
-        to->set_kind(ProblemKindToProto(problem.kind));
-        to->set_partition(wire::WireText(problem.partition));
-        to->set_path(wire::WireText(problem.path));
-        to->set_message(wire::WireText(problem.message));
-      }
-      ticket.Reply(std::move(response));
-    };
-    d.directories.AuditTable(
-        std::move(table), std::move(partition), mode, std::move(suspects), std::move(reply));
-    return absl::OkStatus();
-  };
-  return MakeMethod<AuditRequest, AuditResponse>(std::move(path), {}, handler);
+absl::Status AuditTableFiles(const Dependencies& d,
+                             const AuditRequest& request,
+                             Context& context,
+                             AuditResponse*) {
+  constexpr bool checks = std::is_same_v<AuditRequest, v1::CheckFilesRequest>;
+  const auto mode = checks ? duties::AuditMode::kVerify : duties::AuditMode::kAccept;
+  SKEP_ASSIGN_OR_RETURN(TableName table, wire::FromProto(request.table(), "table"));
+  SKEP_ASSIGN_OR_RETURN(std::string partition,
+                        wire::PartitionFromProto(request.partition(), "partition"));
+  const TableRow* const row = context.state.catalog().FindTable(table);
+  if (row != nullptr && !checks && IsReplica(*row)) {
+    return state::TableMayNot(table,
+                              "accept other files for",
+                              "it is a replica; drop it with DROP TABLE, and replicate again");
+  }
+  std::vector<std::string> suspects;
+  if constexpr (checks) {
+    constexpr int kMaxSuspects = 1'000;
+    SKEP_RETURN_IF_ERROR(
+        wire::CheckCount("suspect_files", request.suspect_files_size(), 0, kMaxSuspects));
+    suspects.assign(request.suspect_files().begin(), request.suspect_files().end());
+  }
+  auto reply =
+      [ticket = context.Defer(d.port)](const absl::StatusOr<duties::AuditReport>& report) mutable {
+        if (!report.ok()) return ticket.Refuse(report.status());
+        if ((!checks || report->problems.empty()) && !report->unreadable.ok()) {
+          return ticket.Refuse(report->unreadable);
+        }
+        AuditResponse response;
+        response.set_problem_count(report->problem_count);
+        for (const duties::AuditReport::Problem& problem : report->problems) {
+          v1::FileProblem* to = response.add_problems();
+          to->set_kind(ProblemKindToProto(problem.kind));
+          to->set_partition(wire::WireText(problem.partition));
+          to->set_path(wire::WireText(problem.path));
+          to->set_message(wire::WireText(problem.message));
+        }
+        ticket.Reply(std::move(response));
+      };
+  d.directories.AuditTable(
+      std::move(table), std::move(partition), mode, std::move(suspects), std::move(reply));
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-void AddFileMethods(const Dependencies& dependencies, loop::Service* service) {
-  const std::string prefix = "/" + service->name + "/";
-  service->methods.push_back(
-      MakeMethod<v1::GetFilesRequest, v1::GetFilesResponse>(prefix + "GetFiles", {}, GetFiles));
-  service->methods.push_back(MakeAuditMethod<v1::CheckFilesRequest, v1::CheckFilesResponse>(
-      dependencies, prefix + "CheckFiles", duties::AuditMode::kVerify));
-  service->methods.push_back(MakeAuditMethod<v1::AcceptFilesRequest, v1::AcceptFilesResponse>(
-      dependencies, prefix + "AcceptFiles", duties::AuditMode::kAccept));
+void AddFileMethods(const Dependencies& d, loop::Service& service) {
+  AddMethod(service, "GetFiles", GetFiles);
+  AddMethod(
+      service, "CheckFiles", AuditTableFiles<v1::CheckFilesRequest, v1::CheckFilesResponse>, d);
+  AddMethod(
+      service, "AcceptFiles", AuditTableFiles<v1::AcceptFilesRequest, v1::AcceptFilesResponse>, d);
 }
 
 }  // namespace skep::rpc

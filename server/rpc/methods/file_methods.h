@@ -6,6 +6,6 @@
 namespace skep::rpc {
 
 // Adds TableService's GetFiles, CheckFiles and AcceptFiles. `dependencies` must outlive them.
-void AddFileMethods(const Dependencies& dependencies, loop::Service* service);
+void AddFileMethods(const Dependencies& dependencies, loop::Service& service);
 
 }  // namespace skep::rpc

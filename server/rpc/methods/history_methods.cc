@@ -115,7 +115,8 @@ void DescribePastFiles(const PastState& past,
 
 absl::Status GetVersionFiles(const Dependencies& d,
                              const v1::GetVersionFilesRequest& request,
-                             Context& context) {
+                             Context& context,
+                             v1::GetVersionFilesResponse*) {
   constexpr size_t kEnoughBytes = 200'000;  // about 10,000 files
   SKEP_RETURN_IF_ERROR(wire::CheckCount("partitions", request.partitions_size(), 1, kHistoryPage));
   SKEP_ASSIGN_OR_RETURN(PastState past,
@@ -222,22 +223,11 @@ std::set<std::string> DecodePastFiles(const PastState& past, state::PastFiles& f
 }
 
 void AddHistoryMethods(const Dependencies& d, loop::Service& service) {
-  const std::string prefix = "/" + service.name + "/";
-  std::vector<loop::Method>& methods = service.methods;
-  methods.push_back(MakeMethod<v1::ListVersionsRequest, v1::ListVersionsResponse>(
-      prefix + "ListVersions", {}, ListVersions));
-  methods.push_back(MakeMethod<v1::GetVersionRequest, v1::GetVersionResponse>(
-      prefix + "GetVersion", {}, [&d](const auto& request, Context& context, auto* response) {
-        return GetVersion(d, request, context, response);
-      }));
-  methods.push_back(MakeMethod<v1::GetVersionFilesRequest, v1::GetVersionFilesResponse>(
-      prefix + "GetVersionFiles", {}, [&d](const auto& request, Context& context, auto*) {
-        return GetVersionFiles(d, request, context);
-      }));
-  methods.push_back(MakeMethod<v1::UndropTableRequest, v1::UndropTableResponse>(
-      prefix + "UndropTable", {.makes = true}, UndropTable));
-  methods.push_back(MakeMethod<v1::EraseHistoryRequest, v1::EraseHistoryResponse>(
-      prefix + "EraseHistory", {.makes = true}, EraseTableHistory));
+  AddMethod(service, "ListVersions", ListVersions);
+  AddMethod(service, "GetVersion", GetVersion, d);
+  AddMethod(service, "GetVersionFiles", GetVersionFiles, d);
+  AddMethod(service, "UndropTable", UndropTable, {.makes = true});
+  AddMethod(service, "EraseHistory", EraseTableHistory, {.makes = true});
 }
 
 }  // namespace skep::rpc

@@ -87,7 +87,10 @@ absl::Status PrepareSwitch(const Dependencies& d, const state::RelocationPlan& p
   return absl::OkStatus();
 }
 
-absl::Status PlanMove(const Dependencies& d, const v1::PlanMoveRequest& request, Context& context) {
+absl::Status PlanMove(const Dependencies& d,
+                      const v1::PlanMoveRequest& request,
+                      Context& context,
+                      v1::PlanMoveResponse*) {
   SKEP_ASSIGN_OR_RETURN(const state::RelocateTable command, ReadMove(request));
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
@@ -112,7 +115,8 @@ absl::Status PlanMove(const Dependencies& d, const v1::PlanMoveRequest& request,
 
 absl::Status MoveTable(const Dependencies& d,
                        const v1::MoveTableRequest& request,
-                       Context& context) {
+                       Context& context,
+                       v1::MoveTableResponse*) {
   SKEP_RETURN_IF_ERROR(wire::CheckId("txn_id", request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(state::RelocateTable command, ReadMove(request.move()));
   command.txn = TxnId(request.txn_id());
@@ -137,15 +141,8 @@ absl::Status MoveTable(const Dependencies& d,
 }  // namespace
 
 void AddMoveMethods(const Dependencies& d, loop::Service& service) {
-  const std::string prefix = "/" + service.name + "/";
-  service.methods.push_back(MakeMethod<v1::PlanMoveRequest, v1::PlanMoveResponse>(
-      prefix + "PlanMove", {}, [&d](const auto& request, Context& context, auto*) {
-        return PlanMove(d, request, context);
-      }));
-  service.methods.push_back(MakeMethod<v1::MoveTableRequest, v1::MoveTableResponse>(
-      prefix + "MoveTable", {.makes = true}, [&d](const auto& request, Context& context, auto*) {
-        return MoveTable(d, request, context);
-      }));
+  AddMethod(service, "PlanMove", PlanMove, d);
+  AddMethod(service, "MoveTable", MoveTable, d, {.makes = true});
 }
 
 }  // namespace skep::rpc

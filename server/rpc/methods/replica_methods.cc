@@ -129,26 +129,26 @@ absl::Status NoteReplicaRound(const v1::NoteReplicaRoundRequest& request,
 
 }  // namespace
 
-void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service) {
-  service.methods.push_back(MakeMethod<v1::CommitReplicasRequest, v1::CommitReplicasResponse>(
-      "/" + service.name + "/CommitReplicas",
-      {.makes = true},
-      [&dependencies, pending = std::make_shared<std::map<TxnId, PendingReplicas>>()](
+void AddReplicaMethods(const Dependencies& d, loop::Service& service) {
+  AddMethod<v1::CommitReplicasRequest, v1::CommitReplicasResponse>(
+      service,
+      "CommitReplicas",
+      [&d, pending = std::make_shared<std::map<TxnId, PendingReplicas>>()](
           const auto& request, Context& context, auto*) {
-        return CommitReplicas(dependencies, *pending, request, context);
-      }));
-  service.methods.push_back(MakeMethod<v1::NoteReplicationRequest, v1::NoteReplicationResponse>(
-      "/" + service.name + "/NoteReplication",
-      {},
-      [&dependencies](const auto&, Context& context, v1::NoteReplicationResponse* response) {
-        response->set_run(dependencies.facts.start_time.time_since_epoch().count());
+        return CommitReplicas(d, *pending, request, context);
+      },
+      {.makes = true});
+  AddMethod<v1::NoteReplicationRequest, v1::NoteReplicationResponse>(
+      service,
+      "NoteReplication",
+      [&d](const auto&, Context& context, v1::NoteReplicationResponse* response) {
+        response->set_run(d.facts.start_time.time_since_epoch().count());
         for (const auto& [run, txn] :
              context.state.replicas().NoteReplication(response->run(), context.unit))
           (*response->mutable_last_txn_ids())[run] = txn.value();
         return absl::OkStatus();
-      }));
-  service.methods.push_back(MakeMethod<v1::NoteReplicaRoundRequest, v1::NoteReplicaRoundResponse>(
-      "/" + service.name + "/NoteReplicaRound", {}, NoteReplicaRound));
+      });
+  AddMethod(service, "NoteReplicaRound", NoteReplicaRound);
 }
 
 }  // namespace skep::rpc

@@ -19,7 +19,8 @@ constexpr int kMaxListedTables = 100;
 
 absl::Status AcceptWarehouse(const Dependencies& d,
                              const v1::AcceptWarehouseRequest& request,
-                             Context& context) {
+                             Context& context,
+                             v1::AcceptWarehouseResponse*) {
   SKEP_ASSIGN_OR_RETURN(const std::string root, fs::NormalizeLocation(request.root()));
   duties::RootIdentity* const identity = d.roots != nullptr ? d.roots->Find(root) : nullptr;
   if (identity == nullptr || identity->root() != root) {
@@ -71,12 +72,7 @@ void LookThenRun(const Dependencies& d,
 }
 
 void AddRootMethods(const Dependencies& d, loop::Service& service) {
-  service.methods.push_back(MakeMethod<v1::AcceptWarehouseRequest, v1::AcceptWarehouseResponse>(
-      "/" + service.name + "/AcceptWarehouse",
-      {},
-      [&d](const auto& request, Context& context, auto*) {
-        return AcceptWarehouse(d, request, context);
-      }));
+  AddMethod(service, "AcceptWarehouse", AcceptWarehouse, d);
 }
 
 void AddRootStatus(const Dependencies& d,

@@ -55,7 +55,10 @@ Response ResponseWithUses(const TrashKeeper::Report& report) {
   return response;
 }
 
-absl::Status GetSizes(const Dependencies& d, const v1::GetSizesRequest& request, Context& context) {
+absl::Status GetSizes(const Dependencies& d,
+                      const v1::GetSizesRequest& request,
+                      Context& context,
+                      v1::GetSizesResponse*) {
   SKEP_ASSIGN_OR_RETURN(const TableName scope, ReadSizeScope(d, request));
   auto answer = context.DeferResult(d.port, [](const TrashKeeper::Report& report) {
     auto response = ResponseWithUses<v1::GetSizesResponse>(report);
@@ -69,7 +72,8 @@ absl::Status GetSizes(const Dependencies& d, const v1::GetSizesRequest& request,
 
 absl::Status TrimTrash(const Dependencies& d,
                        const v1::TrimTrashRequest& request,
-                       Context& context) {
+                       Context& context,
+                       v1::TrimTrashResponse*) {
   TrashKeeper::TrimRequest trim{.dry_run = request.validate_only()};
   SKEP_ASSIGN_OR_RETURN(trim.scope, ReadSizeScope(d, request.scope()));
   if (request.has_limit_bytes()) trim.limit = request.limit_bytes();
@@ -90,14 +94,8 @@ absl::Status TrimTrash(const Dependencies& d,
 }  // namespace
 
 void AddSpaceMethods(const Dependencies& d, loop::Service& service) {
-  service.methods.push_back(MakeMethod<v1::GetSizesRequest, v1::GetSizesResponse>(
-      "/" + service.name + "/GetSizes", {}, [&d](const auto& request, Context& context, auto*) {
-        return GetSizes(d, request, context);
-      }));
-  service.methods.push_back(MakeMethod<v1::TrimTrashRequest, v1::TrimTrashResponse>(
-      "/" + service.name + "/TrimTrash", {}, [&d](const auto& request, Context& context, auto*) {
-        return TrimTrash(d, request, context);
-      }));
+  AddMethod(service, "GetSizes", GetSizes, d);
+  AddMethod(service, "TrimTrash", TrimTrash, d);
 }
 
 }  // namespace skep::rpc

@@ -115,7 +115,8 @@ absl::Status UpdateTable(const Dependencies& d,
 
 absl::Status SetPartitions(const Dependencies& d,
                            const v1::SetPartitionsRequest& request,
-                           Context& context) {
+                           Context& context,
+                           v1::SetPartitionsResponse*) {
   state::SetPartitionStorage command;
   SKEP_ASSIGN_OR_RETURN(command.table, wire::FromProto(request.table(), "table"));
   SKEP_RETURN_IF_ERROR(wire::CheckCount("partitions",
@@ -164,22 +165,10 @@ absl::Status GetAttachments(const v1::GetAttachmentsRequest& request,
 
 }  // namespace
 
-void AddUpdateMethods(const Dependencies& d, loop::Service* service) {
-  const std::string prefix = "/" + service->name + "/";
-  service->methods.push_back(MakeMethod<v1::UpdateTableRequest, v1::UpdateTableResponse>(
-      prefix + "UpdateTable",
-      {.makes = true},
-      [&d](const auto& request, Context& context, auto* response) {
-        return UpdateTable(d, request, context, response);
-      }));
-  service->methods.push_back(MakeMethod<v1::SetPartitionsRequest, v1::SetPartitionsResponse>(
-      prefix + "SetPartitions",
-      {.makes = true},
-      [&d](const auto& request, Context& context, auto*) {
-        return SetPartitions(d, request, context);
-      }));
-  service->methods.push_back(MakeMethod<v1::GetAttachmentsRequest, v1::GetAttachmentsResponse>(
-      prefix + "GetAttachments", {}, GetAttachments));
+void AddUpdateMethods(const Dependencies& d, loop::Service& service) {
+  AddMethod(service, "UpdateTable", UpdateTable, d, {.makes = true});
+  AddMethod(service, "SetPartitions", SetPartitions, d, {.makes = true});
+  AddMethod(service, "GetAttachments", GetAttachments);
 }
 
 }  // namespace skep::rpc

@@ -5,6 +5,6 @@
 namespace skep::rpc {
 
 // UpdateTable and SetPartitions of the table service.
-void AddUpdateMethods(const Dependencies& dependencies, loop::Service* service);
+void AddUpdateMethods(const Dependencies& dependencies, loop::Service& service);
 
 }  // namespace skep::rpc

@@ -115,16 +115,14 @@ loop::Service MakeWorkerService(WorkerQueue& queue, loop::LoopPort& port) {
   const WorkerHandlers handlers(queue, port);
   const MethodOptions reserved{.call_class = loop::CallClass::kReserved};
   loop::Service service{"skep.v1.WorkerService", {}};
-  const std::string prefix = "/" + service.name + "/";
-  auto& methods = service.methods;
-  methods.push_back(MakeMethod<v1::ClaimCompactionRequest, v1::ClaimCompactionResponse>(
-      prefix + "ClaimCompaction", {.makes = true}, handlers));
-  methods.push_back(MakeMethod<v1::HeartbeatCompactionRequest, v1::HeartbeatCompactionResponse>(
-      prefix + "HeartbeatCompaction", reserved, handlers));
-  methods.push_back(MakeMethod<v1::PublishCompactionRequest, v1::PublishCompactionResponse>(
-      prefix + "PublishCompaction", reserved, handlers));
-  methods.push_back(MakeMethod<v1::FailCompactionRequest, v1::FailCompactionResponse>(
-      prefix + "FailCompaction", reserved, handlers));
+  AddMethod<v1::ClaimCompactionRequest, v1::ClaimCompactionResponse>(
+      service, "ClaimCompaction", handlers, {.makes = true});
+  AddMethod<v1::HeartbeatCompactionRequest, v1::HeartbeatCompactionResponse>(
+      service, "HeartbeatCompaction", handlers, reserved);
+  AddMethod<v1::PublishCompactionRequest, v1::PublishCompactionResponse>(
+      service, "PublishCompaction", handlers, reserved);
+  AddMethod<v1::FailCompactionRequest, v1::FailCompactionResponse>(
+      service, "FailCompaction", handlers, reserved);
   return service;
 }
 
