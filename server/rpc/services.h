@@ -72,4 +72,13 @@ loop::Service MakeLockService();
 loop::Service MakeCompactionService(const Dependencies& dependencies);
 loop::Service MakeAdminService(const Dependencies& dependencies);
 
+// Parts of the table service, and of the admin service, each in the file that it is named after.
+void AddWriteIdMethods(loop::Service& service);
+void AddDatabaseMethods(const Dependencies& dependencies, loop::Service& service);
+void AddUpdateMethods(const Dependencies& dependencies, loop::Service& service);
+void AddFileMethods(const Dependencies& dependencies, loop::Service& service);
+void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service);
+void AddMoveMethods(const Dependencies& dependencies, loop::Service& service);
+void AddSpaceMethods(const Dependencies& dependencies, loop::Service& service);
+
 }  // namespace skep::rpc

@@ -1,5 +1,3 @@
-#include "server/rpc/methods/database_methods.h"
-
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -8,6 +6,7 @@
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/page_token.h"
 #include "proto/wire/table_wire.h"
+#include "server/rpc/services.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

@@ -1,5 +1,3 @@
-#include "server/rpc/methods/file_methods.h"
-
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -8,6 +6,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/file_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/rpc/services.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
 #include "server/state/errors.h"

@@ -1,5 +1,3 @@
-#include "server/rpc/methods/move_methods.h"
-
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -10,6 +8,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/duties/restore/move_notes.h"
 #include "server/rpc/methods/root_methods.h"
+#include "server/rpc/services.h"
 #include "server/rpc/table_location.h"
 #include "server/state/locations/locations.h"
 #include "storage/base/status_macros.h"

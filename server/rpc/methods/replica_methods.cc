@@ -1,5 +1,3 @@
-#include "server/rpc/methods/replica_methods.h"
-
 #include <map>
 #include <memory>
 #include <utility>
@@ -9,6 +7,7 @@
 #include "proto/wire/file_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/rpc/services.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"

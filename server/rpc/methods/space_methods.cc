@@ -1,10 +1,9 @@
-#include "server/rpc/methods/space_methods.h"
-
 #include <algorithm>
 #include <set>
 #include <utility>
 
 #include "server/duties/trash/trash_keeper.h"
+#include "server/rpc/services.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"

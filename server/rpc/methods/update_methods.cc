@@ -1,5 +1,3 @@
-#include "server/rpc/methods/update_methods.h"
-
 #include <array>
 #include <string>
 #include <utility>
@@ -9,6 +7,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/rpc/methods/root_methods.h"
+#include "server/rpc/services.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
