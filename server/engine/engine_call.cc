@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <set>
 
-#include <absl/synchronization/notification.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
@@ -12,20 +11,11 @@
 namespace skep::rpc {
 
 absl::Status EngineCall::InLoop(const StateCommand& command) const {
-  absl::Status outcome;
-  absl::Notification done;
-  dependencies.port.Run(
-      [&](state::State& state, state::Now now, state::Unit& unit) {
-        outcome = dependencies.facts.draining
-                      ? MakeError(ErrorReason::kShuttingDown, "the server is shutting down")
-                      : command(state, now, unit);
-      },
-      [&](const absl::Status& stored) {
-        if (!stored.ok()) outcome = stored;
-        done.Notify();
-      });
-  done.WaitForNotification();
-  return outcome;
+  return dependencies.port.RunAndWait([&](state::State& state, state::Now now, state::Unit& unit) {
+    return dependencies.facts.draining
+               ? MakeError(ErrorReason::kShuttingDown, "the server is shutting down")
+               : command(state, now, unit);
+  });
 }
 
 absl::Status EngineCall::CheckOpen() const {

@@ -3,6 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include <absl/functional/function_ref.h>
+#include <absl/synchronization/notification.h>
+
 #include "server/loop/batch_core.h"
 #include "server/loop/command.h"
 #include "storage/base/executor.h"
@@ -21,6 +24,23 @@ class LoopPort {
     executor_.Post([this, command = MakeCommand(std::move(run), std::move(done))]() mutable {
       core_.RunOwned(std::move(command));
     });
+  }
+  // The same for a thread that may wait. Returns when the unit is durable, with its failure or else
+  // with the command's outcome.
+  absl::Status RunAndWait(
+      absl::FunctionRef<absl::Status(state::State&, state::Now, state::Unit&)> command) {
+    absl::Status outcome;
+    absl::Notification done;
+    Run(
+        [&](state::State& state, state::Now now, state::Unit& unit) {
+          outcome = command(state, now, unit);
+        },
+        [&](const absl::Status& stored) {
+          if (!stored.ok()) outcome = stored;
+          done.Notify();
+        });
+    done.WaitForNotification();
+    return outcome;
   }
   // A task on the loop's thread that is no command.
   void Post(Executor::Task task) { executor_.Post(std::move(task)); }

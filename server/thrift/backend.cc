@@ -106,7 +106,7 @@ absl::Status Backend::Authorize(const loop::Peer& peer,
                                 const TableName& name) {
   const auto found = methods_.find(method + "Request");
   const std::string path = found == methods_.end() ? "/thrift/" + method : found->second.path;
-  return RunOnce(
+  return port_.RunAndWait(
       [&](state::State&, state::Now, state::Unit&) { return check_role_(peer, path, name); });
 }
 
@@ -114,14 +114,16 @@ void Backend::Audit(const loop::Peer& peer,
                     const std::string& action,
                     const std::string& target,
                     const absl::Status& outcome) {
-  RunOnce([&](state::State&, state::Now, state::Unit&) {
-    audit_(peer, action, target, outcome);
-    return absl::OkStatus();
-  }).IgnoreError();  // it stores nothing
+  port_
+      .RunAndWait([&](state::State&, state::Now, state::Unit&) {
+        audit_(peer, action, target, outcome);
+        return absl::OkStatus();
+      })
+      .IgnoreError();  // it stores nothing
 }
 
 absl::Status Backend::Run(const Command& command) {
-  return AfterChecks([&] { return RunOnce(command); });
+  return AfterChecks([&] { return port_.RunAndWait(command); });
 }
 
 absl::Status Backend::AfterChecks(absl::FunctionRef<absl::Status()> attempt) {
@@ -140,30 +142,13 @@ void Backend::AwaitCheck(TableId table) {
     const auto progress = std::make_shared<absl::Notification>();
     const auto waiter =
         std::make_shared<duties::TableChecker::Waiter>([progress] { progress->Notify(); });
-    const absl::Status asked = RunOnce([&](state::State& state, state::Now, state::Unit&) {
+    const absl::Status asked = port_.RunAndWait([&](state::State& state, state::Now, state::Unit&) {
       if (first) checker_.Begin(state, table);
       running = checker_.Await(state, {table}, waiter);
       return absl::OkStatus();
     });
     running = asked.ok() && running && progress->WaitForNotificationWithTimeout(kLongestStep);
   }
-}
-
-absl::Status Backend::RunOnce(const Command& command) {
-  absl::Status result;
-  absl::Notification done;
-  core_.executor().Post([&] {
-    core_.RunOwned(loop::MakeCommand(
-        [&](state::State& state, state::Now now, state::Unit& unit) {
-          result = command(state, now, unit);
-        },
-        [&](const absl::Status& stored) {
-          if (!stored.ok()) result = stored;
-          done.Notify();
-        }));
-  });
-  done.WaitForNotification();
-  return result;
 }
 
 }  // namespace skep::thrift

@@ -12,6 +12,7 @@
 
 #include "server/duties/checks/table_checker.h"
 #include "server/loop/call.h"
+#include "server/loop/loop_port.h"
 
 namespace skep::thrift {
 
@@ -67,10 +68,10 @@ class Backend {
   // after the check.
   absl::Status AfterChecks(absl::FunctionRef<absl::Status()> attempt);
   void AwaitCheck(TableId table);
-  absl::Status RunOnce(const Command& command);
 
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
   loop::BatchCore& core_;
+  loop::LoopPort port_{core_, core_.executor()};
   duties::TableChecker& checker_;
   const CheckRole check_role_;
   const AuditCall audit_;
