@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/rpc/commands/txn_commands.h"
-#include "server/rpc/ticket.h"
+#include "server/rpc/methods/root_methods.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -52,30 +52,26 @@ absl::Status RunPartitionCheck(fs::FileSystem& fs,
   return used ? absl::OkStatus() : CreatePartitionDirectory(fs, check);
 }
 
-// Shared by the pool task, the loop command and its completion.
-struct DeferredCommit {
-  state::CommitTxn command;
-  std::vector<state::PartitionCheck> checks;
-  Ticket ticket;
-  absl::StatusOr<state::CommittedTxn> result;
-};
-
-void CheckThenCommit(const Dependencies& d, const std::shared_ptr<DeferredCommit>& commit) {
-  for (const state::PartitionCheck& check : commit->checks) {
-    const absl::Status status = RunPartitionCheck(d.fs, check, commit->command);
-    if (!status.ok()) return commit->ticket.Refuse(status);
-  }
-  d.port.Run(
-      [commit](state::State& state, state::Now now, state::Unit& unit) {
-        commit->result = state.Commit(commit->command, now, unit);
+void CheckThenCommit(const Dependencies& d,
+                     Context& context,
+                     state::CommitTxn given,
+                     std::vector<state::PartitionCheck> checks) {
+  const auto command = std::make_shared<state::CommitTxn>(std::move(given));
+  const auto response = std::make_shared<v1::CommitTransactionResponse>();
+  LookThenRun(
+      d,
+      context,
+      [&d, command, checks = std::move(checks)] {
+        for (const state::PartitionCheck& check : checks)
+          SKEP_RETURN_IF_ERROR(RunPartitionCheck(d.fs, check, *command));
+        return absl::OkStatus();
       },
-      [commit](const absl::Status& stored) {
-        if (!stored.ok()) return commit->ticket.Refuse(stored);
-        if (!commit->result.ok()) return commit->ticket.Refuse(commit->result.status());
-        v1::CommitTransactionResponse response;
-        wire::ToProto(*commit->result, &response);
-        commit->ticket.Reply(std::move(response));
-      });
+      [command, response](state::State& state, state::Now now, state::Unit& unit) {
+        const absl::StatusOr<state::CommittedTxn> committed = state.Commit(*command, now, unit);
+        if (committed.ok()) wire::ToProto(*committed, response.get());
+        return committed.status();
+      },
+      [response](Ticket& ticket) { ticket.Reply(std::move(*response)); });
 }
 
 void CreateInBackground(const Dependencies& d, state::PartitionCheck check) {
@@ -101,13 +97,7 @@ absl::Status CommitTransaction(const Dependencies& dependencies,
     return !call.ordered() || !check.other_spellings.empty();
   };
   if (std::ranges::any_of(checks, must_wait)) {
-    call.HoldLaterCalls();
-    auto commit = std::make_shared<DeferredCommit>(DeferredCommit{std::move(command),
-                                                                  std::move(checks),
-                                                                  Ticket(call, dependencies.port),
-                                                                  state::CommittedTxn()});
-    dependencies.pool.Post([&dependencies, commit] { CheckThenCommit(dependencies, commit); });
-    context.release = loop::Release::kLater;
+    CheckThenCommit(dependencies, context, std::move(command), std::move(checks));
     return absl::OkStatus();
   }
   for (state::PartitionCheck& check : checks) CreateInBackground(dependencies, std::move(check));
