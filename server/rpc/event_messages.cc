@@ -21,18 +21,17 @@ void SetTable(const state::EventTable& from, v1::EventTable* to) {
   if (!from.name->table.empty()) ToProto(*from.name, to->mutable_name());
 }
 
-// One function for each kind of event: fills its message, and says which it is.
+// One function for each kind of event: fills its message.
 struct Write {
   v1::Event* to;
 
-  v1::EventKind operator()(const state::OpenedEvent& e) const {
+  void operator()(const state::OpenedEvent& e) const {
     auto* const opened = to->mutable_opened();
     opened->set_first_txn_id(e.first.value());
     opened->set_last_txn_id(e.last.value());
     opened->set_type(ToProto(e.type));
-    return v1::EVENT_KIND_TRANSACTIONS_OPENED;
   }
-  v1::EventKind operator()(const state::CommittedEvent& e) const {
+  void operator()(const state::CommittedEvent& e) const {
     auto* const committed = to->mutable_committed();
     committed->set_txn_id(e.txn.value());
     committed->set_type(ToProto(e.type));
@@ -47,17 +46,15 @@ struct Write {
         w->set_operation(ToProto(write.op));
       }
     }
-    return v1::EVENT_KIND_COMMITTED;
   }
-  v1::EventKind operator()(const state::AbortedEvent& e) const {
+  void operator()(const state::AbortedEvent& e) const {
     auto* const aborted = to->mutable_aborted();
     aborted->set_txn_id(e.txn.value());
     aborted->set_type(ToProto(e.type));
     aborted->set_cause(ToProto(e.cause));
     for (const state::EventTable& table : e.tables) SetTable(table, aborted->add_tables());
-    return v1::EVENT_KIND_ABORTED;
   }
-  v1::EventKind operator()(const state::AllocatedEvent& e) const {
+  void operator()(const state::AllocatedEvent& e) const {
     auto* const allocated = to->mutable_write_ids_allocated();
     SetTable(e.table, allocated->mutable_table());
     for (const auto& [txn, write_id] : e.ids) {
@@ -65,28 +62,24 @@ struct Write {
       allocation->set_txn_id(txn.value());
       allocation->set_write_id(write_id.value());
     }
-    return v1::EVENT_KIND_WRITE_IDS_ALLOCATED;
   }
-  v1::EventKind operator()(const state::TakenOverEvent& e) const {
+  void operator()(const state::TakenOverEvent& e) const {
     auto* const taken = to->mutable_write_ids_taken_over();
     SetTable(e.table, taken->mutable_table());
     taken->set_first_write_id(e.first.value());
     taken->set_last_write_id(e.last.value());
-    return v1::EVENT_KIND_WRITE_IDS_TAKEN_OVER;
   }
-  v1::EventKind operator()(const state::TableAddedEvent& e) const {
+  void operator()(const state::TableAddedEvent& e) const {
     auto* const added = to->mutable_table_added();
     SetTable(e.table, added->mutable_table());
     added->set_registered(e.registered);
-    return v1::EVENT_KIND_TABLE_ADDED;
   }
-  v1::EventKind operator()(const state::TableDroppedEvent& e) const {
+  void operator()(const state::TableDroppedEvent& e) const {
     auto* const dropped = to->mutable_table_dropped();
     SetTable(e.table, dropped->mutable_table());
     dropped->set_txn_id(e.txn.value());
-    return v1::EVENT_KIND_TABLE_DROPPED;
   }
-  v1::EventKind operator()(const state::TableAlteredEvent& e) const {
+  void operator()(const state::TableAlteredEvent& e) const {
     auto* const altered = to->mutable_table_altered();
     SetTable(e.table, altered->mutable_table());
     const auto& changes = *e.changes;
@@ -94,9 +87,8 @@ struct Write {
     altered->set_columns_changed(changes.columns_changed);
     for (const std::string& name : changes.dropped_partitions)
       altered->add_dropped_partitions(name);
-    return v1::EVENT_KIND_TABLE_ALTERED;
   }
-  v1::EventKind operator()(const state::PropertiesEvent& e) const {
+  void operator()(const state::PropertiesEvent& e) const {
     auto* const changed = to->mutable_properties_changed();
     SetTable(e.table, changed->mutable_table());
     for (const auto& [key, value] : e.properties) {
@@ -106,15 +98,13 @@ struct Write {
         changed->add_unset(key);
       }
     }
-    return v1::EVENT_KIND_PROPERTIES_CHANGED;
   }
-  v1::EventKind operator()(const state::PartitionsEvent& e) const {
+  void operator()(const state::PartitionsEvent& e) const {
     auto* const added = to->mutable_partitions_added();
     SetTable(e.table, added->mutable_table());
     for (const std::string& partition : e.partitions) added->add_partitions(partition);
-    return v1::EVENT_KIND_PARTITIONS_ADDED;
   }
-  v1::EventKind operator()(const state::CompactionEvent& e) const {
+  void operator()(const state::CompactionEvent& e) const {
     auto* const changed = to->mutable_compaction_changed();
     changed->set_compaction_id(e.row->id.value());
     changed->mutable_table()->set_table_id(e.row->table.value());
@@ -124,7 +114,6 @@ struct Write {
     changed->set_state(ToProto(e.row->state));
     changed->set_txn_id(e.row->txn.value());
     changed->set_highest_write_id(e.row->highest_write_id.value());
-    return v1::EVENT_KIND_COMPACTION_CHANGED;
   }
 };
 
@@ -184,7 +173,8 @@ void ToProto(const loop::Revision& from, v1::Revision* to) {
 void ToProto(const loop::EventLog::Entry& from, v1::Event* to) {
   ToProto(loop::Revision{from.seq, from.index}, to->mutable_revision());
   wire::ToProto(from.time, to->mutable_time());
-  to->set_kind(std::visit(Write{to}, from.event));
+  to->set_kind(KindOf(from.event));
+  std::visit(Write{to}, from.event);
 }
 
 absl::StatusOr<EventFilter> EventFilter::FromProto(const v1::WatchEventsRequest& request) {
