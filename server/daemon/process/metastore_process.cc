@@ -12,7 +12,6 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
-#include "server/daemon/notify.h"
 #include "server/daemon/process/hung_stop.h"
 #include "server/daemon/process/worker_process.h"
 #include "server/metastore/hive3_merge.h"
@@ -58,14 +57,6 @@ struct PeriodicService {
   ThreadExecutor executor;
   duties::Pacer pacer;
 };
-
-duties::Worker::Options MetastoreWorkerOptionsOf(const Settings& settings,
-                                                 const DaemonHooks& hooks) {
-  duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
-  options.rest = std::chrono::milliseconds(500);
-  options.publish_attempts = 600;  // finished work is worth waiting for a metastore restart
-  return options;
-}
 
 metastore::MetastoreCleaner::Options CleanerOptionsOf(const Settings& settings) {
   return {.retry = settings.cleaner.retry_base,
@@ -119,13 +110,6 @@ std::unique_ptr<state::WorkerQueue> MakeQueue(const MetastoreOptions& options,
   return queue;
 }
 
-void ServeUntilStopped(const hive::ConnectionOptions& connection) {
-  Notifier notifier;
-  notifier.Ready("compacting for " + connection.uris);
-  WaitForStopSignal();
-  notifier.Stopping();
-}
-
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
@@ -140,7 +124,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   SystemClock clock;
   fs::UriFileSystem remote;
   fs::ConfinedFileSystem fs(remote, std::bind_front(MetastoreRoots, settings, connection));
-  duties::Worker::Options worker = MetastoreWorkerOptionsOf(settings, hooks);
+  duties::Worker::Options worker = RemoteWorkerOptionsOf(settings, hooks);
   const std::string host = worker.name;
   const std::string prefix = fmt::format(
       "{}{}", metastore::kNamePrefix, name.empty() ? fmt::format("{}.{}", host, ::getpid()) : name);
@@ -172,7 +156,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
     services.emplace_back("initiator", settings.initiator.interval, clock, initiator);
   }
   if (options.cleaner) services.emplace_back("cleaner", settings.cleaner.interval, clock, cleaner);
-  ServeUntilStopped(connection);
+  ServeUntilStopped(connection.uris);
 
   absl::BlockingCounter running(count + static_cast<int>(services.size()));
   const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);

@@ -28,10 +28,12 @@ std::string HostName() {
   return name;
 }
 
-void WaitForStopSignal() {
+void ServeUntilStopped(const std::string& server) {
+  Notifier notifier;
+  notifier.Ready("compacting for " + server);
   while (true) {
     const Signal signal = Signals::Wait(std::chrono::hours(1));
-    if (signal == Signal::kStop) return;
+    if (signal == Signal::kStop) return notifier.Stopping();
     if (signal == Signal::kReopenLog) ReopenLogFile();
   }
 }
@@ -58,6 +60,13 @@ duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHo
   return options;
 }
 
+duties::Worker::Options RemoteWorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks) {
+  duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
+  options.rest = std::chrono::milliseconds(500);
+  options.publish_attempts = 600;  // finished work is worth waiting for a server restart
+  return options;
+}
+
 absl::Status RunWorkerProcess(const Settings& settings,
                               const std::string& endpoint,
                               const std::string& name,
@@ -68,9 +77,7 @@ absl::Status RunWorkerProcess(const Settings& settings,
   fs::ConfinedFileSystem confined(remote, [&queue] { return queue->WarehouseRoots(); });
   rpc::RemoteRoots roots(*queue, confined, clock);
   fs::CheckedFileSystem fs(confined, std::bind_front(&rpc::RemoteRoots::Check, &roots));
-  duties::Worker::Options options = WorkerOptionsOf(settings, hooks);
-  options.rest = std::chrono::milliseconds(500);
-  options.publish_attempts = 600;  // finished work is worth waiting for a server restart
+  duties::Worker::Options options = RemoteWorkerOptionsOf(settings, hooks);
   const std::string prefix = name.empty() ? fmt::format("{}.{}", options.name, ::getpid()) : name;
   // A configuration shared with a server that does not compact says 0.
   const int count = std::max(1, static_cast<int>(settings.compactor.workers));
@@ -85,10 +92,7 @@ absl::Status RunWorkerProcess(const Settings& settings,
     Executor& executor = executors.emplace_back(fmt::format("skep-worker-{}", i), 1, clock);
     workers.emplace_back(options, *queue, executor, clock, fs).Start();
   }
-  Notifier notifier;
-  notifier.Ready("compacting for " + endpoint);
-  WaitForStopSignal();
-  notifier.Stopping();
+  ServeUntilStopped(endpoint);
 
   absl::BlockingCounter running(count);
   for (duties::Worker& worker : workers) worker.Stop([&running] { running.DecrementCount(); });

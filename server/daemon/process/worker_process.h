@@ -13,11 +13,13 @@ std::string HostName();
 
 // Options shared by the server's own workers and by `skepd worker`. The name is the host's.
 duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
+// For a worker whose queue is in another process.
+duties::Worker::Options RemoteWorkerOptionsOf(const Settings& settings, const DaemonHooks& hooks);
 
 duties::InitiatorRules InitiatorRulesOf(const Settings& settings);
 
-// Until SIGTERM or SIGINT. Reopens the log on request meanwhile.
-void WaitForStopSignal();
+// Reports readiness, and waits for SIGTERM or SIGINT. Reopens the log on request meanwhile.
+void ServeUntilStopped(const std::string& server);
 
 // `skepd worker`: compacts for the server at `endpoint` until SIGTERM or SIGINT, then returns its
 // running compactions to the queue. Keeps retrying while the server is unreachable. Fails only
