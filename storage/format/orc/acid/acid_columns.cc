@@ -142,15 +142,8 @@ std::vector<PlanNode> AcidColumns::nodes() const {
 }
 
 bool AcidColumns::Fits(const StripeIndexes& indexes) const {
-  const bool compressed = source_->tail().compression != Compression::kNone;
-  return std::all_of(columns_.begin(), columns_.end(), [&](const ColumnState& column) {
-    const auto groups = indexes.find(column.node.column);
-    if (groups == indexes.end()) return false;
-    const size_t expected = PositionCursor::OfRuns(compressed) +
-                            (column.has_present ? PositionCursor::OfBits(compressed) : 0);
-    return std::all_of(groups->second.begin(), groups->second.end(), [&](const RowGroup& group) {
-      return group.positions.size() == expected;
-    });
+  return std::ranges::all_of(columns_, [&](const ColumnState& column) {
+    return EntriesFit(*source_, column.node, indexes);
   });
 }
 

@@ -36,9 +36,6 @@ class IntegerCutter final : public ValueCutter {
         data_(column.Open(StreamKind::kData), Signedness::kSigned, data),
         range_(range) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return PositionCursor::OfRuns(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override { return data_.Seek(positions); }
   absl::StatusOr<bool> Read(int64_t count) override {
     SKEP_ASSIGN_OR_RETURN(values_, data_.Read(count));
@@ -70,9 +67,6 @@ class FloatCutter final : public ValueCutter {
         data_(&in_, data),
         note_(std::move(note)) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return PositionCursor::OfBytes(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override { return data_.Seek(positions); }
   absl::StatusOr<bool> Read(int64_t count) override {
     count_ = count;
@@ -114,9 +108,6 @@ class DecimalCutter final : public ValueCutter {
         scales_out_(scales),
         note_(std::move(note)) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return PositionCursor::OfBytes(compressed) + PositionCursor::OfRuns(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override {
     SKEP_RETURN_IF_ERROR(data_.Seek(positions));
     const ByteStream::Position position = positions.Bytes();
@@ -189,9 +180,6 @@ class TimestampCutter final : public ValueCutter {
         secondary_(column.Open(StreamKind::kSecondary), Signedness::kUnsigned, nanos),
         note_(std::move(note)) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return 2 * PositionCursor::OfRuns(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override {
     SKEP_RETURN_IF_ERROR(data_.Seek(positions));
     return secondary_.Seek(positions);

@@ -55,9 +55,6 @@ class DirectTextCutter final : public ValueCutter {
         sink_(sink),
         range_(range) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return PositionCursor::OfBytes(compressed) + PositionCursor::OfRuns(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override {
     SKEP_RETURN_IF_ERROR(data_.Seek(positions));
     return lengths_.Seek(positions);
@@ -97,9 +94,6 @@ class DictionaryCutter final : public ValueCutter {
         data_(column.Open(StreamKind::kData), /*version2=*/true, Signedness::kUnsigned),
         sink_(sink) {}
 
-  size_t PositionCount(bool compressed) const override {
-    return PositionCursor::OfRuns(compressed);
-  }
   absl::Status Seek(PositionCursor& positions) override {
     const ByteStream::Position position = positions.Bytes();
     return data_.Seek(position, positions.Number());

@@ -39,18 +39,14 @@ class RowCutter::ColumnCutter {
   bool usable() const { return values_ != nullptr; }
   void Flush() { values_->Flush(); }
 
-  // Returns false if the entry does not fit the column.
-  absl::StatusOr<bool> Seek(const RowGroup& group, bool compressed) {
-    const size_t of_nulls = present_ ? PositionCursor::OfBits(compressed) : 0;
-    if (group.positions.size() != of_nulls + values_->PositionCount(compressed)) return false;
+  absl::Status Seek(const RowGroup& group, bool compressed) {
     PositionCursor positions(group.positions, compressed);
     if (present_) {
       const ByteStream::Position position = positions.Bytes();
       const uint64_t bytes = positions.Number();
       SKEP_RETURN_IF_ERROR(present_->Seek(position, bytes, positions.Number()));
     }
-    SKEP_RETURN_IF_ERROR(values_->Seek(positions));
-    return true;
+    return values_->Seek(positions);
   }
 
   // Returns false, and writes nothing, if the cutter declines one of the next `count` rows.
@@ -185,7 +181,9 @@ absl::Status RowCutter::OpenColumns(size_t group, size_t groups, StripeSource::P
     bool usable = cutter.usable() &&
                   (group == 0 || ReadIndexes(*stripe_, node, /*below=*/false, groups, &indexes));
     if (usable && group > 0) {
-      SKEP_ASSIGN_OR_RETURN(usable, cutter.Seek(indexes[node.column][group], compressed));
+      const RowGroup& entry = indexes[node.column][group];
+      usable = entry.positions.size() == PositionCount(*stripe_, node);
+      if (usable) SKEP_RETURN_IF_ERROR(cutter.Seek(entry, compressed));
     }
     if (usable) {
       cutters_.push_back(std::move(cutter));

@@ -31,8 +31,6 @@ class ValueCutter {
  public:
   virtual ~ValueCutter() = default;
 
-  // The numbers that it takes from an entry of the row index.
-  virtual size_t PositionCount(bool compressed) const = 0;
   // Only before the first Read.
   virtual absl::Status Seek(PositionCursor& positions) = 0;
   // Returns false if one of the next `count` values may have to be converted or refused. Only Flush

@@ -1,5 +1,6 @@
 #include "storage/format/orc/read/column_reader.h"
 
+#include <algorithm>
 #include <bit>
 #include <utility>
 
@@ -178,19 +179,9 @@ absl::Status ColumnReader::Skip(uint64_t count) {
   return count == 0 ? absl::OkStatus() : SkipValues(count);
 }
 
-// TY-2: where the stripe has no PRESENT stream, its numbers are gone from the entries.
 bool ColumnReader::Fits(const StripeIndexes& indexes) const {
-  const auto groups = indexes.find(node_.column);
-  if (groups == indexes.end()) return false;
-  const size_t expected =
-      PositionCount() + (has_present_ ? PositionCursor::OfBits(compressed()) : 0);
-  for (const RowGroup& group : groups->second) {
-    if (group.positions.size() != expected) return false;
-  }
-  for (const auto& child : children()) {
-    if (!child->Fits(indexes)) return false;
-  }
-  return true;
+  return EntriesFit(*source_, node_, indexes) &&
+         std::ranges::all_of(children(), [&](const auto& child) { return child->Fits(indexes); });
 }
 
 absl::Status ColumnReader::Seek(const StripeIndexes& indexes, size_t group) {

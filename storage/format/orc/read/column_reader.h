@@ -90,7 +90,6 @@ class ColumnReader {
   virtual absl::StatusOr<Data> ReadValues(const Slots& slots) = 0;
   virtual absl::Status SkipValues(uint64_t count) = 0;
   virtual absl::Status SeekValues(PositionCursor& positions) = 0;
-  virtual size_t PositionCount() const = 0;  // without those of PRESENT
 
   StripeSource& source() { return *source_; }
   const PlanNode& node() const { return node_; }
@@ -152,9 +151,6 @@ class OneStreamReader : public ColumnReader {
     } else {
       return values_.Seek(position, number);
     }
-  }
-  size_t PositionCount() const override {
-    return kOfBits ? PositionCursor::OfBits(compressed()) : PositionCursor::OfRuns(compressed());
   }
 
   Decoder values_;

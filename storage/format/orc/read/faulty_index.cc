@@ -13,43 +13,6 @@
 namespace skep::orc {
 namespace {
 
-struct IndexedStream {
-  StreamKind kind;
-  size_t numbers;  // that it has in an entry of the index
-};
-
-// In the order of RI-2, without PRESENT.
-std::vector<IndexedStream> IndexedStreamsOf(TypeKind type, EncodingKind encoding, bool compressed) {
-  const size_t bytes = PositionCursor::OfBytes(compressed);
-  const size_t runs = PositionCursor::OfRuns(compressed);
-  switch (type) {
-    case TypeKind::kStruct:
-      return {};
-    case TypeKind::kList:
-    case TypeKind::kMap:
-      return {{StreamKind::kLength, runs}};
-    case TypeKind::kBoolean:
-      return {{StreamKind::kData, PositionCursor::OfBits(compressed)}};
-    case TypeKind::kFloat:
-    case TypeKind::kDouble:
-      return {{StreamKind::kData, bytes}};
-    case TypeKind::kDecimal:
-      return {{StreamKind::kData, bytes}, {StreamKind::kSecondary, runs}};
-    case TypeKind::kTimestamp:
-    case TypeKind::kTimestampLocalTz:
-      return {{StreamKind::kData, runs}, {StreamKind::kSecondary, runs}};
-    case TypeKind::kString:
-    case TypeKind::kChar:
-    case TypeKind::kVarchar:
-    case TypeKind::kBinary:
-      if (encoding == EncodingKind::kDirect || encoding == EncodingKind::kDirectV2)
-        return {{StreamKind::kData, bytes}, {StreamKind::kLength, runs}};
-      [[fallthrough]];
-    default:
-      return {{StreamKind::kData, runs}};
-  }
-}
-
 bool BeginsBehindAStream(const StripeSource& source, uint32_t column, const RowGroup& group) {
   const bool compressed = source.tail().compression != Compression::kNone;
   std::vector<IndexedStream> streams = IndexedStreamsOf(

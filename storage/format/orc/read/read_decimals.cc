@@ -115,9 +115,6 @@ class DecimalReader final : public ColumnReader {
     const ByteStream::Position position = positions.Bytes();
     return scales_.Seek(position, positions.Number());
   }
-  size_t PositionCount() const override {
-    return PositionCursor::OfBytes(compressed()) + PositionCursor::OfRuns(compressed());
-  }
 
  private:
   static_assert(ByteStream::kSlack >= sizeof(uint64_t));

@@ -47,7 +47,6 @@ class StructReader final : public ColumnReader {
     return absl::OkStatus();
   }
   absl::Status SeekValues(PositionCursor& /*positions*/) override { return absl::OkStatus(); }
-  size_t PositionCount() const override { return 0; }
   std::span<const std::unique_ptr<ColumnReader>> children() const override { return children_; }
 
  private:

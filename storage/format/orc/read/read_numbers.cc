@@ -114,7 +114,6 @@ class FloatReader final : public ColumnReader {
   absl::Status SeekValues(PositionCursor& positions) override {
     return values_.Seek(positions.Bytes());
   }
-  size_t PositionCount() const override { return PositionCursor::OfBytes(compressed()); }
 
  private:
   ByteStream values_;

@@ -223,9 +223,6 @@ class DirectReader final : public TextReader {
     const ByteStream::Position position = positions.Bytes();
     return lengths_.Seek(position, positions.Number());
   }
-  size_t PositionCount() const override {
-    return PositionCursor::OfBytes(compressed()) + PositionCursor::OfRuns(compressed());
-  }
 
  private:
   ByteStream bytes_;
@@ -263,7 +260,6 @@ class DictionaryReader final : public TextReader {
     const ByteStream::Position position = positions.Bytes();
     return indexes_.Seek(position, positions.Number());
   }
-  size_t PositionCount() const override { return PositionCursor::OfRuns(compressed()); }
 
  private:
   uint64_t entries() const { return starts_.empty() ? 0 : starts_.size() - 1; }

@@ -98,7 +98,6 @@ class TimestampReader final : public ColumnReader {
     position = positions.Bytes();
     return nanos_.Seek(position, positions.Number());
   }
-  size_t PositionCount() const override { return 2 * PositionCursor::OfRuns(compressed()); }
 
  private:
   // The usual values of a writer in UTC, without a branch. False where any is unusual: it is left

@@ -71,6 +71,55 @@ bool ReadOne(StripeSource& source,
 
 }  // namespace
 
+std::vector<IndexedStream> IndexedStreamsOf(TypeKind type, EncodingKind encoding, bool compressed) {
+  const size_t bytes = PositionCursor::OfBytes(compressed);
+  const size_t runs = PositionCursor::OfRuns(compressed);
+  switch (type) {
+    case TypeKind::kStruct:
+      return {};
+    case TypeKind::kList:
+    case TypeKind::kMap:
+      return {{StreamKind::kLength, runs}};
+    case TypeKind::kBoolean:
+      return {{StreamKind::kData, PositionCursor::OfBits(compressed)}};
+    case TypeKind::kFloat:
+    case TypeKind::kDouble:
+      return {{StreamKind::kData, bytes}};
+    case TypeKind::kDecimal:
+      return {{StreamKind::kData, bytes}, {StreamKind::kSecondary, runs}};
+    case TypeKind::kTimestamp:
+    case TypeKind::kTimestampLocalTz:
+      return {{StreamKind::kData, runs}, {StreamKind::kSecondary, runs}};
+    case TypeKind::kString:
+    case TypeKind::kChar:
+    case TypeKind::kVarchar:
+    case TypeKind::kBinary:
+      if (encoding == EncodingKind::kDirect || encoding == EncodingKind::kDirectV2)
+        return {{StreamKind::kData, bytes}, {StreamKind::kLength, runs}};
+      [[fallthrough]];
+    default:
+      return {{StreamKind::kData, runs}};
+  }
+}
+
+// TY-2: where the stripe has no PRESENT stream, its numbers are gone from the entries.
+size_t PositionCount(const StripeSource& source, const PlanNode& node) {
+  const bool compressed = source.tail().compression != Compression::kNone;
+  const bool has_present = source.StreamLength(node.column, StreamKind::kPresent) > 0;
+  size_t count = has_present ? PositionCursor::OfBits(compressed) : 0;
+  for (const IndexedStream& stream :
+       IndexedStreamsOf(node.type.kind, source.encoding(node.column).kind, compressed))
+    count += stream.numbers;
+  return count;
+}
+
+bool EntriesFit(const StripeSource& source, const PlanNode& node, const StripeIndexes& indexes) {
+  const auto groups = indexes.find(node.column);
+  const size_t expected = PositionCount(source, node);
+  const auto fits = [&](const RowGroup& group) { return group.positions.size() == expected; };
+  return groups != indexes.end() && std::ranges::all_of(groups->second, fits);
+}
+
 bool ReadIndexes(
     StripeSource& source, const PlanNode& node, bool below, size_t groups, StripeIndexes* indexes) {
   if (!indexes->contains(node.column)) {

@@ -60,6 +60,19 @@ class PositionCursor {
   bool compressed_;
 };
 
+struct IndexedStream {
+  StreamKind kind;
+  size_t numbers;  // that it has in an entry of the index
+};
+
+// In the order of RI-2, without PRESENT.
+std::vector<IndexedStream> IndexedStreamsOf(TypeKind type, EncodingKind encoding, bool compressed);
+
+// The numbers that an entry of `node`'s column must have.
+size_t PositionCount(const StripeSource& source, const PlanNode& node);
+// Whether `indexes` has the column, and all of its entries have that many.
+bool EntriesFit(const StripeSource& source, const PlanNode& node, const StripeIndexes& indexes);
+
 // Reads the index of `node`'s column, and with `below` of those under it too. False where one is
 // absent, damaged or has not `groups` entries: the stripe is then read without.
 bool ReadIndexes(
