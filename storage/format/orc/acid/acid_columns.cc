@@ -152,13 +152,8 @@ absl::Status AcidColumns::Seek(const StripeIndexes& indexes, size_t group) {
   for (ColumnState& column : columns_) {
     PositionCursor positions(indexes.at(column.node.column)[group].positions, compressed);
     column.run = IntRun();
-    if (column.has_present) {
-      const ByteStream::Position position = positions.Bytes();
-      const uint64_t bytes = positions.Number();
-      SKEP_RETURN_IF_ERROR(column.present.Seek(position, bytes, positions.Number()));
-    }
-    const ByteStream::Position position = positions.Bytes();
-    SKEP_RETURN_IF_ERROR(column.values.Seek(position, positions.Number()));
+    if (column.has_present) SKEP_RETURN_IF_ERROR(positions.Seek(column.present));
+    SKEP_RETURN_IF_ERROR(positions.Seek(column.values));
   }
   return absl::OkStatus();
 }

@@ -110,8 +110,7 @@ class DecimalCutter final : public ValueCutter {
 
   absl::Status Seek(PositionCursor& positions) override {
     SKEP_RETURN_IF_ERROR(data_.Seek(positions));
-    const ByteStream::Position position = positions.Bytes();
-    return scales_in_.Seek(position, positions.Number());
+    return positions.Seek(scales_in_);
   }
   absl::StatusOr<bool> Read(int64_t count) override {
     for (size_t left = count; left > 0;) {

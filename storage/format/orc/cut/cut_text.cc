@@ -94,10 +94,7 @@ class DictionaryCutter final : public ValueCutter {
         data_(column.Open(StreamKind::kData), /*version2=*/true, Signedness::kUnsigned),
         sink_(sink) {}
 
-  absl::Status Seek(PositionCursor& positions) override {
-    const ByteStream::Position position = positions.Bytes();
-    return data_.Seek(position, positions.Number());
-  }
+  absl::Status Seek(PositionCursor& positions) override { return positions.Seek(data_); }
   absl::StatusOr<bool> Read(int64_t count) override {
     if (count > 0 && entries_.empty()) SKEP_RETURN_IF_ERROR(LoadEntries());
     indexes_.resize(count);

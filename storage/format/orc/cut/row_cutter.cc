@@ -41,11 +41,7 @@ class RowCutter::ColumnCutter {
 
   absl::Status Seek(const RowGroup& group, bool compressed) {
     PositionCursor positions(group.positions, compressed);
-    if (present_) {
-      const ByteStream::Position position = positions.Bytes();
-      const uint64_t bytes = positions.Number();
-      SKEP_RETURN_IF_ERROR(present_->Seek(position, bytes, positions.Number()));
-    }
+    if (present_) SKEP_RETURN_IF_ERROR(positions.Seek(*present_));
     return values_->Seek(positions);
   }
 

@@ -90,6 +90,11 @@ class ByteStream {
   // of the next one, the end of the stream as a place (RI-6).
   absl::Status Seek(Position position);
 
+  // A place to come back to, as the decoders have one.
+  using Place = Position;
+  void Save(Place* place) const { *place = Tell(); }
+  absl::Status Restore(const Place& place) { return Seek(place); }
+
   // Appends each chunk to `log` as it enters the window.
   void LogChunks(ChunkLog* log) { log_ = log; }
 

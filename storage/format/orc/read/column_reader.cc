@@ -69,7 +69,9 @@ ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
       node_{node.column, node.type, node.name, {}, node.keeps_dictionary},
       type_(format::ArrowTypeOf(node.type)),
       has_present_(source.StreamLength(node.column, StreamKind::kPresent) > 0),
-      present_(source.Open(node, StreamKind::kPresent)) {}
+      present_(source.Open(node, StreamKind::kPresent)) {
+  if (has_present_) Track(&present_);
+}
 
 ColumnReaderOr ColumnReader::Make(StripeSource& source, const PlanNode& node) {
   const EncodingKind encoding = source.encoding(node.column).kind;
@@ -185,25 +187,23 @@ bool ColumnReader::Fits(const StripeIndexes& indexes) const {
 }
 
 absl::Status ColumnReader::Seek(const StripeIndexes& indexes, size_t group) {
-  PositionCursor positions(indexes.at(node_.column)[group].positions, compressed());
-  if (has_present_) {
-    const ByteStream::Position position = positions.Bytes();
-    const uint64_t bytes = positions.Number();
-    const uint64_t bits = positions.Number();
-    SKEP_RETURN_IF_ERROR(present_.Seek(position, bytes, bits));
-  }
-  SKEP_RETURN_IF_ERROR(SeekValues(positions));
+  const bool compressed = source_->tail().compression != Compression::kNone;
+  PositionCursor positions(indexes.at(node_.column)[group].positions, compressed);
+  const auto seek = [&](auto& tracked) { return positions.Seek(*tracked.stream); };
+  for (auto& stream : streams_) SKEP_RETURN_IF_ERROR(std::visit(seek, stream));
   for (const auto& child : children()) SKEP_RETURN_IF_ERROR(child->Seek(indexes, group));
   return absl::OkStatus();
 }
 
 void ColumnReader::Save() {
-  if (has_present_) present_.Save(&saved_present_);
+  const auto save = [](auto& tracked) { tracked.stream->Save(&tracked.saved); };
+  for (auto& stream : streams_) std::visit(save, stream);
   for (const auto& child : children()) child->Save();
 }
 
 absl::Status ColumnReader::Restore() {
-  if (has_present_) SKEP_RETURN_IF_ERROR(present_.Restore(saved_present_));
+  const auto restore = [](auto& tracked) { return tracked.stream->Restore(tracked.saved); };
+  for (auto& stream : streams_) SKEP_RETURN_IF_ERROR(std::visit(restore, stream));
   for (const auto& child : children()) SKEP_RETURN_IF_ERROR(child->Restore());
   return absl::OkStatus();
 }

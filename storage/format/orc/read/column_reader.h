@@ -7,7 +7,7 @@
 #include <memory>
 #include <span>
 #include <string>
-#include <type_traits>
+#include <variant>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -15,7 +15,6 @@
 #include <arrow/array/data.h>
 #include <arrow/buffer.h>
 
-#include "storage/base/status_macros.h"
 #include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/read/plan.h"
 #include "storage/format/orc/read/row_index.h"
@@ -52,6 +51,12 @@ void SpreadTo(const Slots& slots, T* values) {
     values[*place] = BitAt(valid, *place) ? values[*--source] : T{};
 }
 
+template <class Stream>
+struct TrackedStream {
+  Stream* stream;
+  typename Stream::Place saved;
+};
+
 // Confined to one thread. After an error a reader is of no use but to be restored or destroyed.
 // Errors: kCorruptFile, kValueOutOfRange, kNotSupported naming file and column; where the source's
 // budget is exceeded, kNotSupported.
@@ -78,8 +83,8 @@ class ColumnReader {
   absl::Status Seek(const StripeIndexes& indexes, size_t group);
 
   // A place to come back to; one at a time.
-  virtual void Save();
-  virtual absl::Status Restore();
+  void Save();
+  absl::Status Restore();
 
   virtual std::span<const std::unique_ptr<ColumnReader>> children() const { return {}; }
 
@@ -89,12 +94,17 @@ class ColumnReader {
   // `slots`: those of this column's own values.
   virtual absl::StatusOr<Data> ReadValues(const Slots& slots) = 0;
   virtual absl::Status SkipValues(uint64_t count) = 0;
-  virtual absl::Status SeekValues(PositionCursor& positions) = 0;
+
+  // Has Seek, Save and Restore move `stream`, which is a member of this reader. The constructors
+  // call it for each stream that has positions in the row index, in their order (RI-2).
+  template <class Stream>
+  void Track(Stream* stream) {
+    streams_.emplace_back(TrackedStream<Stream>{stream, {}});
+  }
 
   StripeSource& source() { return *source_; }
   const PlanNode& node() const { return node_; }
   const std::shared_ptr<arrow::DataType>& type() const { return type_; }
-  bool compressed() const { return source_->tail().compression != Compression::kNone; }
   IntDecoder OpenInts(StreamKind kind, Signedness signedness) const;
   absl::Status Refuse(std::string_view what) const;  // kValueOutOfRange
   absl::Status Damaged(std::string_view what) const;
@@ -115,48 +125,11 @@ class ColumnReader {
   std::shared_ptr<arrow::DataType> type_;
   bool has_present_;
   BitDecoder present_;
-  BitDecoder::Place saved_present_;
-};
-
-// A column whose place is that of one stream of runs beside PRESENT, and of what is below it.
-template <class Decoder>
-class OneStreamReader : public ColumnReader {
- public:
-  void Save() override {
-    ColumnReader::Save();
-    values_.Save(&saved_);
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(values_.Restore(saved_));
-    return ColumnReader::Restore();
-  }
-
- protected:
-  static constexpr bool kOfBits = std::is_same_v<Decoder, BitDecoder>;
-
-  OneStreamReader(StripeSource& source, const PlanNode& node, StreamKind kind)
-      : ColumnReader(source, node), values_(source.Open(node, kind)) {}
-  // Of integers.
-  OneStreamReader(StripeSource& source,
-                  const PlanNode& node,
-                  StreamKind kind,
-                  Signedness signedness)
-      : ColumnReader(source, node), values_(OpenInts(kind, signedness)) {}
-
-  absl::Status SeekValues(PositionCursor& positions) override {
-    const ByteStream::Position position = positions.Bytes();
-    const uint64_t number = positions.Number();
-    if constexpr (kOfBits) {
-      return values_.Seek(position, number, positions.Number());
-    } else {
-      return values_.Seek(position, number);
-    }
-  }
-
-  Decoder values_;
-
- private:
-  typename Decoder::Place saved_;
+  std::vector<std::variant<TrackedStream<ByteStream>,
+                           TrackedStream<IntDecoder>,
+                           TrackedStream<ByteDecoder>,
+                           TrackedStream<BitDecoder>>>
+      streams_;
 };
 
 // The readers of each kind of column; ColumnReader::Make chooses.

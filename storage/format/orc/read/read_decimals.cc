@@ -69,17 +69,9 @@ class DecimalReader final : public ColumnReader {
   DecimalReader(StripeSource& source, const PlanNode& node)
       : ColumnReader(source, node),
         values_(source.Open(node, StreamKind::kData)),
-        scales_(OpenInts(StreamKind::kSecondary, Signedness::kSigned)) {}
-
-  void Save() override {
-    ColumnReader::Save();
-    saved_values_ = values_.Tell();
-    scales_.Save(&saved_scales_);
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(values_.Seek(saved_values_));
-    SKEP_RETURN_IF_ERROR(scales_.Restore(saved_scales_));
-    return ColumnReader::Restore();
+        scales_(OpenInts(StreamKind::kSecondary, Signedness::kSigned)) {
+    Track(&values_);
+    Track(&scales_);
   }
 
  protected:
@@ -109,11 +101,6 @@ class DecimalReader final : public ColumnReader {
       values_.Advance(static_cast<size_t>(at - begin));
     }
     return absl::OkStatus();
-  }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    SKEP_RETURN_IF_ERROR(values_.Seek(positions.Bytes()));
-    const ByteStream::Position position = positions.Bytes();
-    return scales_.Seek(position, positions.Number());
   }
 
  private:
@@ -299,8 +286,6 @@ class DecimalReader final : public ColumnReader {
   bool has_long_values_ = false;
   IntDecoder scales_;
   std::vector<int64_t> scratch_;
-  ByteStream::Position saved_values_;
-  IntDecoder::Place saved_scales_;
 };
 
 }  // namespace

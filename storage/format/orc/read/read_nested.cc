@@ -46,7 +46,6 @@ class StructReader final : public ColumnReader {
     for (const auto& child : children_) SKEP_RETURN_IF_ERROR(child->Skip(count));
     return absl::OkStatus();
   }
-  absl::Status SeekValues(PositionCursor& /*positions*/) override { return absl::OkStatus(); }
   std::span<const std::unique_ptr<ColumnReader>> children() const override { return children_; }
 
  private:
@@ -54,11 +53,14 @@ class StructReader final : public ColumnReader {
 };
 
 // Lists and maps: lengths, and the elements of all of them one after another.
-class ListReader final : public OneStreamReader<IntDecoder> {
+class ListReader final : public ColumnReader {
  public:
   ListReader(StripeSource& source, const PlanNode& node, Children children)
-      : OneStreamReader(source, node, StreamKind::kLength, Signedness::kUnsigned),
-        children_(std::move(children)) {}
+      : ColumnReader(source, node),
+        values_(OpenInts(StreamKind::kLength, Signedness::kUnsigned)),
+        children_(std::move(children)) {
+    Track(&values_);
+  }
 
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
@@ -135,15 +137,20 @@ class ListReader final : public OneStreamReader<IntDecoder> {
     return buffer;
   }
 
+  IntDecoder values_;
   const Children children_;
   std::vector<int64_t> scratch_;
 };
 
 // struct<tag, f0, f1, …>: a member has places where its tag is.
-class UnionReader final : public OneStreamReader<ByteDecoder> {
+class UnionReader final : public ColumnReader {
  public:
   UnionReader(StripeSource& source, const PlanNode& node, Children children)
-      : OneStreamReader(source, node, StreamKind::kData), children_(std::move(children)) {}
+      : ColumnReader(source, node),
+        values_(source.Open(node, StreamKind::kData)),
+        children_(std::move(children)) {
+    Track(&values_);
+  }
 
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
@@ -202,6 +209,7 @@ class UnionReader final : public OneStreamReader<ByteDecoder> {
     return Slots{slots.length, count, std::move(bits)};
   }
 
+  ByteDecoder values_;
   const Children children_;
 };
 

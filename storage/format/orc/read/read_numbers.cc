@@ -15,12 +15,15 @@ namespace {
 
 // smallint, int, bigint, date: integer runs, narrowed (RL-8, TY-12).
 template <class T>
-class IntReader final : public OneStreamReader<IntDecoder> {
+class IntReader final : public ColumnReader {
  public:
   IntReader(StripeSource& source, const PlanNode& node)
-      : OneStreamReader(source, node, StreamKind::kData, Signedness::kSigned),
+      : ColumnReader(source, node),
+        values_(OpenInts(StreamKind::kData, Signedness::kSigned)),
         converts_days_(node.type.kind == TypeKind::kDate &&
-                       source.calendar() == Calendar::kJulianGregorian) {}
+                       source.calendar() == Calendar::kJulianGregorian) {
+    Track(&values_);
+  }
 
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
@@ -45,13 +48,16 @@ class IntReader final : public OneStreamReader<IntDecoder> {
     return absl::OkStatus();
   }
 
+  IntDecoder values_;
   const bool converts_days_;
 };
 
-class TinyintReader final : public OneStreamReader<ByteDecoder> {
+class TinyintReader final : public ColumnReader {
  public:
   TinyintReader(StripeSource& source, const PlanNode& node)
-      : OneStreamReader(source, node, StreamKind::kData) {}
+      : ColumnReader(source, node), values_(source.Open(node, StreamKind::kData)) {
+    Track(&values_);
+  }
 
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
@@ -63,12 +69,15 @@ class TinyintReader final : public OneStreamReader<ByteDecoder> {
   absl::Status SkipValues(uint64_t count) override { return values_.Skip(count); }
 
  private:
+  ByteDecoder values_;
 };
 
-class BooleanReader final : public OneStreamReader<BitDecoder> {
+class BooleanReader final : public ColumnReader {
  public:
   BooleanReader(StripeSource& source, const PlanNode& node)
-      : OneStreamReader(source, node, StreamKind::kData) {}
+      : ColumnReader(source, node), values_(source.Open(node, StreamKind::kData)) {
+    Track(&values_);
+  }
 
  protected:
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
@@ -84,6 +93,7 @@ class BooleanReader final : public OneStreamReader<BitDecoder> {
   absl::Status SkipValues(uint64_t count) override { return values_.Skip(count).status(); }
 
  private:
+  BitDecoder values_;
 };
 
 // IEEE 754, little-endian, as the machine has it (RL-4).
@@ -91,15 +101,8 @@ template <class T>
 class FloatReader final : public ColumnReader {
  public:
   FloatReader(StripeSource& source, const PlanNode& node)
-      : ColumnReader(source, node), values_(source.Open(node, StreamKind::kData)) {}
-
-  void Save() override {
-    ColumnReader::Save();
-    saved_ = values_.Tell();
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(values_.Seek(saved_));
-    return ColumnReader::Restore();
+      : ColumnReader(source, node), values_(source.Open(node, StreamKind::kData)) {
+    Track(&values_);
   }
 
  protected:
@@ -111,13 +114,9 @@ class FloatReader final : public ColumnReader {
     return Array(slots, {std::move(buffer)});
   }
   absl::Status SkipValues(uint64_t count) override { return values_.Skip(count * sizeof(T)); }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    return values_.Seek(positions.Bytes());
-  }
 
  private:
   ByteStream values_;
-  ByteStream::Position saved_;
 };
 
 template <class Reader>

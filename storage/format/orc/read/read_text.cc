@@ -176,17 +176,9 @@ class TextReader : public ColumnReader {
 class DirectReader final : public TextReader {
  public:
   DirectReader(StripeSource& source, const PlanNode& node)
-      : TextReader(source, node), bytes_(source.Open(node, StreamKind::kData)) {}
-
-  void Save() override {
-    ColumnReader::Save();
-    lengths_.Save(&saved_lengths_);
-    saved_bytes_ = bytes_.Tell();
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(lengths_.Restore(saved_lengths_));
-    SKEP_RETURN_IF_ERROR(bytes_.Seek(saved_bytes_));
-    return ColumnReader::Restore();
+      : TextReader(source, node), bytes_(source.Open(node, StreamKind::kData)) {
+    Track(&bytes_);
+    Track(&lengths_);
   }
 
  protected:
@@ -218,31 +210,17 @@ class DirectReader final : public TextReader {
     }
     return absl::OkStatus();
   }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    SKEP_RETURN_IF_ERROR(bytes_.Seek(positions.Bytes()));
-    const ByteStream::Position position = positions.Bytes();
-    return lengths_.Seek(position, positions.Number());
-  }
 
  private:
   ByteStream bytes_;
   std::vector<int64_t> scratch_;
-  IntDecoder::Place saved_lengths_;
-  ByteStream::Position saved_bytes_;
 };
 
 class DictionaryReader final : public TextReader {
  public:
   DictionaryReader(StripeSource& source, const PlanNode& node)
-      : TextReader(source, node), indexes_(OpenInts(StreamKind::kData, Signedness::kUnsigned)) {}
-
-  void Save() override {
-    ColumnReader::Save();
-    indexes_.Save(&saved_);
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(indexes_.Restore(saved_));
-    return ColumnReader::Restore();
+      : TextReader(source, node), indexes_(OpenInts(StreamKind::kData, Signedness::kUnsigned)) {
+    Track(&indexes_);
   }
 
  protected:
@@ -256,10 +234,6 @@ class DictionaryReader final : public TextReader {
   }
 
   absl::Status SkipValues(uint64_t count) override { return indexes_.Skip(count); }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    const ByteStream::Position position = positions.Bytes();
-    return indexes_.Seek(position, positions.Number());
-  }
 
  private:
   uint64_t entries() const { return starts_.empty() ? 0 : starts_.size() - 1; }
@@ -365,7 +339,6 @@ class DictionaryReader final : public TextReader {
   }
 
   IntDecoder indexes_;
-  IntDecoder::Place saved_;
   bool loaded_ = false;
   bool entries_fit_ = true;                // padding is left to the batches, which have a budget
   std::unique_ptr<uint8_t[]> dictionary_;  // kSlack bytes behind the last entry

@@ -44,17 +44,9 @@ class TimestampReader final : public ColumnReader {
         // TY-18 (b): which fractions make a second before the epoch count as cut toward zero.
         least_cut_(source.tail().CutsEveryFraction() ? 1 : kMilli),
         seconds_(OpenInts(StreamKind::kData, Signedness::kSigned)),
-        nanos_(OpenInts(StreamKind::kSecondary, Signedness::kUnsigned)) {}
-
-  void Save() override {
-    ColumnReader::Save();
-    seconds_.Save(&saved_seconds_);
-    nanos_.Save(&saved_nanos_);
-  }
-  absl::Status Restore() override {
-    SKEP_RETURN_IF_ERROR(seconds_.Restore(saved_seconds_));
-    SKEP_RETURN_IF_ERROR(nanos_.Restore(saved_nanos_));
-    return ColumnReader::Restore();
+        nanos_(OpenInts(StreamKind::kSecondary, Signedness::kUnsigned)) {
+    Track(&seconds_);
+    Track(&nanos_);
   }
 
  protected:
@@ -91,12 +83,6 @@ class TimestampReader final : public ColumnReader {
   absl::Status SkipValues(uint64_t count) override {
     SKEP_RETURN_IF_ERROR(seconds_.Skip(count));
     return nanos_.Skip(count);
-  }
-  absl::Status SeekValues(PositionCursor& positions) override {
-    ByteStream::Position position = positions.Bytes();
-    SKEP_RETURN_IF_ERROR(seconds_.Seek(position, positions.Number()));
-    position = positions.Bytes();
-    return nanos_.Seek(position, positions.Number());
   }
 
  private:
@@ -165,8 +151,6 @@ class TimestampReader final : public ColumnReader {
   IntDecoder nanos_;
   std::vector<int64_t> stored_;
   std::vector<int64_t> codes_;
-  IntDecoder::Place saved_seconds_;
-  IntDecoder::Place saved_nanos_;
 };
 
 }  // namespace

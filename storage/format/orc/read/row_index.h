@@ -16,6 +16,7 @@
 
 #include "storage/format/orc/bloom_filter.h"
 #include "storage/format/orc/encoding/byte_stream.h"
+#include "storage/format/orc/encoding/rle.h"
 #include "storage/format/orc/read/stripe_source.h"
 #include "storage/format/orc/tail.h"
 
@@ -48,6 +49,19 @@ class PositionCursor {
     const uint64_t number = numbers_.front();
     numbers_ = numbers_.subspan(1);
     return number;
+  }
+
+  // Each takes the numbers of one stream, and moves the stream there.
+  absl::Status Seek(ByteStream& stream) { return stream.Seek(Bytes()); }
+  template <class RunDecoder>
+  absl::Status Seek(RunDecoder& decoder) {
+    const ByteStream::Position position = Bytes();
+    return decoder.Seek(position, Number());
+  }
+  absl::Status Seek(BitDecoder& decoder) {
+    const ByteStream::Position position = Bytes();
+    const uint64_t bytes = Number();
+    return decoder.Seek(position, bytes, Number());
   }
 
   // How many numbers a stream has.
