@@ -136,6 +136,28 @@ absl::Status ColumnReader::Grow(std::vector<int64_t>* scratch, int64_t count) co
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::shared_ptr<arrow::Buffer>> ColumnReader::Offsets(const Slots& slots,
+                                                                     const int64_t* lengths) const {
+  SKEP_ASSIGN_OR_RETURN(auto buffer,
+                        NewBuffer((slots.length + 1) * static_cast<int64_t>(sizeof(int32_t))));
+  auto* offsets = reinterpret_cast<int32_t*>(buffer->mutable_data());
+  int32_t at = 0;
+  offsets[0] = 0;
+  if (slots.valid == nullptr) {
+    for (int64_t i = 0; i < slots.length; ++i) {
+      offsets[i + 1] = at += static_cast<int32_t>(lengths[i]);
+    }
+    return buffer;
+  }
+  const uint8_t* valid = slots.bits();
+  int64_t next = 0;
+  for (int64_t i = 0; i < slots.length; ++i) {
+    if (BitAt(valid, i)) at += static_cast<int32_t>(lengths[next++]);
+    offsets[i + 1] = at;
+  }
+  return buffer;
+}
+
 ColumnReader::Data ColumnReader::Array(const Slots& slots,
                                        std::vector<std::shared_ptr<arrow::Buffer>> buffers,
                                        std::vector<Data> children) const {

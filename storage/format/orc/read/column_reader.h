@@ -114,6 +114,9 @@ class ColumnReader {
   // Makes `scratch` at least `count` long.
   absl::Status Grow(std::vector<int64_t>* scratch, int64_t count) const;
 
+  // Offsets of the slots, whose values have `lengths`.
+  absl::StatusOr<std::shared_ptr<arrow::Buffer>> Offsets(const Slots& slots,
+                                                         const int64_t* lengths) const;
   // An array of this column's type with `slots`' bitmap before the buffers.
   Data Array(const Slots& slots,
              std::vector<std::shared_ptr<arrow::Buffer>> buffers,

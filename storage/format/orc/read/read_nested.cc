@@ -71,7 +71,7 @@ class ListReader final : public ColumnReader {
     const uint64_t each = node().type.children[0].kind == TypeKind::kStruct ? 16 : 1;
     if (total > kMostElements || !source().budget().Take(total * each))
       return NewBuffer(kTooLarge).status();
-    SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots));
+    SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots, scratch_.data()));
     const Slots elements = Slots::All(static_cast<int64_t>(total));
     std::vector<Data> values;
     for (const auto& child : children_) {
@@ -119,22 +119,6 @@ class ListReader final : public ColumnReader {
     if (any > kMostElements)
       return values_.stream().Bad("a list with an impossible number of elements");
     return sum;
-  }
-
-  absl::StatusOr<std::shared_ptr<arrow::Buffer>> Offsets(const Slots& slots) const {
-    SKEP_ASSIGN_OR_RETURN(auto buffer,
-                          NewBuffer((slots.length + 1) * static_cast<int64_t>(sizeof(int32_t))));
-    auto* offsets = reinterpret_cast<int32_t*>(buffer->mutable_data());
-    int32_t at = 0;
-    size_t next = 0;
-    offsets[0] = 0;
-    for (int64_t i = 0; i < slots.length; ++i) {
-      if (slots.valid == nullptr || BitAt(slots.bits(), i)) {
-        at += static_cast<int32_t>(scratch_[next++]);
-      }
-      offsets[i + 1] = at;
-    }
-    return buffer;
   }
 
   IntDecoder values_;
