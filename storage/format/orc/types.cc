@@ -180,6 +180,12 @@ std::vector<TypeNode> FlattenTree(const HiveType& root) {
   return out;
 }
 
+uint32_t CountColumns(const HiveType& type) {
+  uint32_t count = 1;
+  for (const HiveType& child : type.children) count += CountColumns(child);
+  return count;
+}
+
 void AppendTypes(const std::vector<TypeNode>& types, proto::Footer* footer) {
   for (const TypeNode& node : types) {
     proto::Type* type = footer->add_types();

@@ -44,6 +44,8 @@ absl::StatusOr<std::vector<TypeNode>> ParseTypes(const proto::Footer& footer);
 HiveType TreeOf(const std::vector<TypeNode>& types, uint32_t column);
 // The inverse: nodes in preorder.
 std::vector<TypeNode> FlattenTree(const HiveType& root);
+// The nodes that the type takes.
+uint32_t CountColumns(const HiveType& type);
 void AppendTypes(const std::vector<TypeNode>& types, proto::Footer* footer);
 
 }  // namespace skep::orc

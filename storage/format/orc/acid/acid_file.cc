@@ -58,10 +58,6 @@ HiveType RootType(const std::vector<Column>& columns, RowLayout layout) {
   return layout == RowLayout::kPlain ? root.children.back() : root;
 }
 
-uint32_t CountColumns(const HiveType& type) {
-  return static_cast<uint32_t>(FlattenTree(type).size());
-}
-
 std::vector<uint32_t> BloomColumns(const std::vector<Column>& columns,
                                    const WriterOptions& options,
                                    RowLayout layout) {

@@ -85,6 +85,7 @@ class ColumnWriter {
   // The stripe is to end, whatever its size.
   virtual bool IsFull() const;
 
+  void AddChild(std::unique_ptr<ColumnWriter> child) { children_.push_back(std::move(child)); }
   uint32_t column() const { return column_; }
   const std::vector<std::unique_ptr<ColumnWriter>>& children() const { return children_; }
 
@@ -113,7 +114,6 @@ class ColumnWriter {
 
   // Only primitive columns have one.
   void EnableBloom();
-  void AddChild(std::unique_ptr<ColumnWriter> child) { children_.push_back(std::move(child)); }
 
   static proto::ColumnEncoding Direct(EncodingKind kind) {
     proto::ColumnEncoding encoding;
@@ -142,7 +142,7 @@ const OutStream& StreamOf(const Encoder& encoder) {
 }
 
 // A column with one stream beside PRESENT.
-template <class Encoder>
+template <class Encoder, StreamKind Kind = StreamKind::kData>
 class OneStreamWriter : public ColumnWriter {
  protected:
   template <class... Options>
@@ -152,7 +152,7 @@ class OneStreamWriter : public ColumnWriter {
   void AddPositions(Positions* out) const override { data_.AddPosition(out); }
   absl::Status FinishStreams() override { return data_.Finish(); }
   void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kData, &StreamOf(data_)});
+    out->push_back({Kind, &StreamOf(data_)});
   }
   void ClearStreams() override { data_.Clear(); }
   uint64_t StreamBytes() const override { return data_.size(); }

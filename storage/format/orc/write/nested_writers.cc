@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/format/orc/types.h"
 #include "storage/format/orc/write/int_column_writer.h"
 #include "storage/format/orc/write/scalar_writers.h"
 #include "storage/model/errors.h"
@@ -11,34 +12,10 @@ namespace skep::orc {
 
 namespace {
 
-uint32_t CountColumns(const HiveType& type) {
-  uint32_t count = 1;
-  for (const HiveType& child : type.children) count += CountColumns(child);
-  return count;
-}
-
-class NestedWriter : public ColumnWriter {
- protected:
-  NestedWriter(const ColumnContext& context,
-               const HiveType& type,
-               uint32_t column,
-               const std::vector<uint32_t>& bloom)
-      : ColumnWriter(context, column) {
-    uint32_t next = column + 1;
-    for (const HiveType& child : type.children) {
-      AddChild(MakeColumnWriter(context, child, next, bloom));
-      next += CountColumns(child);
-    }
-  }
-};
-
-class StructWriter final : public NestedWriter {
+class StructWriter final : public ColumnWriter {
  public:
-  StructWriter(const ColumnContext& context,
-               const HiveType& type,
-               uint32_t column,
-               const std::vector<uint32_t>& bloom)
-      : NestedWriter(context, type, column, bloom) {}
+  StructWriter(const ColumnContext& context, uint32_t column) : ColumnWriter(context, column) {}
+
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirect); }
 
  protected:
@@ -55,15 +32,12 @@ class StructWriter final : public NestedWriter {
   uint64_t StreamBytes() const override { return 0; }
 };
 
-class ListWriter final : public NestedWriter {  // and maps
+class ListWriter final : public OneStreamWriter<IntEncoder, StreamKind::kLength> {  // and maps
  public:
-  ListWriter(const ColumnContext& context,
-             const HiveType& type,
-             uint32_t column,
-             const std::vector<uint32_t>& bloom)
-      : NestedWriter(context, type, column, bloom),
-        is_map_(type.kind == TypeKind::kMap),
-        lengths_(context.compressor, context.block_size, Signedness::kUnsigned, context.packing) {}
+  ListWriter(const ColumnContext& context, TypeKind kind, uint32_t column)
+      : OneStreamWriter(context, column, Signedness::kUnsigned, context.packing),
+        is_map_(kind == TypeKind::kMap) {}
+
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
 
  protected:
@@ -71,7 +45,7 @@ class ListWriter final : public NestedWriter {  // and maps
     const int32_t* const offsets = data.GetValues<int32_t>(1) + from;
     for (int64_t i = 0; i < count; ++i) {
       const int32_t length = offsets[i + 1] - offsets[i];
-      lengths_.Add(&length, 1);
+      data_.Add(&length, 1);
       children_range_.Add(&length, 1);
     }
     const arrow::ArrayData& below = *data.child_data[0];
@@ -83,7 +57,6 @@ class ListWriter final : public NestedWriter {  // and maps
     }
     return absl::OkStatus();
   }
-  void AddPositions(Positions* out) const override { lengths_.AddPosition(out); }
   void TakeStatistics(proto::ColumnStatistics* out) override {
     proto::CollectionStatistics* collections = out->mutable_collection_statistics();
     collections->set_minimum_children(static_cast<uint64_t>(children_range_.minimum));
@@ -91,26 +64,16 @@ class ListWriter final : public NestedWriter {  // and maps
     collections->set_total_children(static_cast<uint64_t>(children_range_.sum));
     children_range_ = IntRange();
   }
-  absl::Status FinishStreams() override { return lengths_.Finish(); }
-  void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kLength, &lengths_.stream()});
-  }
-  void ClearStreams() override { lengths_.Clear(); }
-  uint64_t StreamBytes() const override { return lengths_.size(); }
 
  private:
   const bool is_map_;
-  IntEncoder lengths_;
   IntRange children_range_;
 };
 
-class UnionWriter final : public NestedWriter {
+class UnionWriter final : public OneStreamWriter<ByteEncoder> {
  public:
-  UnionWriter(const ColumnContext& context,
-              const HiveType& type,
-              uint32_t column,
-              const std::vector<uint32_t>& bloom)
-      : NestedWriter(context, type, column, bloom), tags_(context.compressor, context.block_size) {}
+  UnionWriter(const ColumnContext& context, uint32_t column) : OneStreamWriter(context, column) {}
+
   proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirect); }
 
  protected:
@@ -123,7 +86,7 @@ class UnionWriter final : public NestedWriter {
       if (tags.IsNull(first + i) || tag[i] >= children().size())
         return MakeError(ErrorReason::kValueOutOfRange, "a union without a valid tag");
     }
-    tags_.Add(tag, static_cast<size_t>(count));
+    data_.Add(tag, static_cast<size_t>(count));
     for (int64_t at = 0; at < count;) {
       int64_t end = at + 1;
       while (end < count && tag[end] == tag[at]) ++end;
@@ -133,27 +96,13 @@ class UnionWriter final : public NestedWriter {
     }
     return absl::OkStatus();
   }
-  void AddPositions(Positions* out) const override { tags_.AddPosition(out); }
   void TakeStatistics(proto::ColumnStatistics* /*out*/) override {}
-  absl::Status FinishStreams() override { return tags_.Finish(); }
-  void AddStreams(std::vector<FinishedStream>* out) const override {
-    out->push_back({StreamKind::kData, &tags_.stream()});
-  }
-  void ClearStreams() override { tags_.Clear(); }
-  uint64_t StreamBytes() const override { return tags_.size(); }
-
- private:
-  ByteEncoder tags_;
 };
 
-}  // namespace
-
-std::unique_ptr<ColumnWriter> MakeColumnWriter(const ColumnContext& all,
+// Without the writers of its children.
+std::unique_ptr<ColumnWriter> MakeWriterOfType(const ColumnContext& context,
                                                const HiveType& type,
-                                               uint32_t column,
-                                               const std::vector<uint32_t>& bloom) {
-  ColumnContext context = all;
-  if (std::find(bloom.begin(), bloom.end(), column) == bloom.end()) context.bloom_rows = 0;
+                                               uint32_t column) {
   switch (type.kind) {
     case TypeKind::kBoolean:
       return MakeBooleanWriter(context, column);
@@ -180,14 +129,31 @@ std::unique_ptr<ColumnWriter> MakeColumnWriter(const ColumnContext& all,
     case TypeKind::kDecimal:
       return MakeDecimalWriter(context, type, column);
     case TypeKind::kStruct:
-      return std::make_unique<StructWriter>(all, type, column, bloom);
+      return std::make_unique<StructWriter>(context, column);
     case TypeKind::kList:
     case TypeKind::kMap:
-      return std::make_unique<ListWriter>(all, type, column, bloom);
+      return std::make_unique<ListWriter>(context, type.kind, column);
     case TypeKind::kUnion:
-      return std::make_unique<UnionWriter>(all, type, column, bloom);
+      return std::make_unique<UnionWriter>(context, column);
   }
   return nullptr;
+}
+
+}  // namespace
+
+std::unique_ptr<ColumnWriter> MakeColumnWriter(const ColumnContext& all,
+                                               const HiveType& type,
+                                               uint32_t column,
+                                               const std::vector<uint32_t>& bloom) {
+  ColumnContext context = all;
+  if (std::find(bloom.begin(), bloom.end(), column) == bloom.end()) context.bloom_rows = 0;
+  std::unique_ptr<ColumnWriter> writer = MakeWriterOfType(context, type, column);
+  uint32_t next = column + 1;
+  for (const HiveType& child : type.children) {
+    writer->AddChild(MakeColumnWriter(all, child, next, bloom));
+    next += CountColumns(child);
+  }
+  return writer;
 }
 
 }  // namespace skep::orc
