@@ -1,13 +1,14 @@
 #include "storage/meta/sqlite/unit_writer.h"
 
-#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/meta/columns.h"
 #include "storage/meta/sqlite/column_io.h"
 #include "storage/meta/sqlite/table_names.h"
@@ -15,8 +16,10 @@
 namespace skep::meta {
 namespace {
 
+using SqlTexts = std::vector<std::string>;
+
 template <class Row>
-std::string PutSql() {
+SqlTexts SqlOf(const Put<Row>&) {
   ColumnNames columns;
   const Row row;
   Columns(columns, row);
@@ -26,109 +29,62 @@ std::string PutSql() {
     names += names.empty() ? name : ", " + name;
     places += places.empty() ? "?" : ", ?";
   }
-  return fmt::format("INSERT OR REPLACE INTO {} ({}) VALUES ({})", kTableOf<Row>, names, places);
+  return {fmt::format("INSERT OR REPLACE INTO {} ({}) VALUES ({})", kTableOf<Row>, names, places)};
 }
 
-template <class Row>
-std::vector<std::string> SqlOf(const Put<Row>&) {
-  return {PutSql<Row>()};
+// Deletes from the table of each `Row` by the columns that Columns (columns.h) names for `erase`.
+template <class... Row, class Erase>
+SqlTexts DeleteFrom(const Erase& erase, std::string_view comparison = "=") {
+  ColumnNames columns;
+  Columns(columns, erase);
+  std::vector<std::string> conditions;
+  for (const std::string& name : columns.names())
+    conditions.push_back(fmt::format("{} {} ?{}", name, comparison, conditions.size() + 1));
+  return {fmt::format("DELETE FROM {} WHERE {}", kTableOf<Row>, JoinText(conditions, " AND "))...};
 }
 
-// `where` names what Columns (columns.h) passes for the erase, in its order.
-std::vector<std::string> DeleteFrom(std::initializer_list<std::string_view> tables,
-                                    std::string_view where) {
-  std::vector<std::string> statements;
-  for (const std::string_view table : tables) {
-    statements.push_back(fmt::format("DELETE FROM {} WHERE {}", table, where));
-  }
-  return statements;
+SqlTexts SqlOf(const EraseTxn& e) { return DeleteFrom<TxnRow>(e); }
+SqlTexts SqlOf(const EraseReplicatedTxn& e) { return DeleteFrom<ReplicatedTxnRow>(e); }
+SqlTexts SqlOf(const EraseViewLock& e) { return DeleteFrom<ViewLockRow>(e); }
+SqlTexts SqlOf(const EraseAbortedTxns& e) { return DeleteFrom<AbortedTxnsRow>(e); }
+SqlTexts SqlOf(const EraseDatabase& e) { return DeleteFrom<DatabaseRow>(e); }
+SqlTexts SqlOf(const EraseTable& e) {
+  return DeleteFrom<TableRow,
+                    PartitionRow,
+                    AttachmentRow,
+                    HistoryRow,
+                    FileRow,
+                    UnrecordedRow,
+                    WriteIdRow,
+                    ResolvedWriteIdRow,
+                    AbortedWriteIdsRow,
+                    WriteMarkRow,
+                    TableChangeRow>(e);
 }
-
-std::vector<std::string> SqlOf(const EraseTxn&) {
-  return DeleteFrom({kTableOf<TxnRow>}, "txn_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseReplicatedTxn&) {
-  return DeleteFrom({kTableOf<ReplicatedTxnRow>}, "policy = ?1 AND source_txn_id = ?2");
-}
-std::vector<std::string> SqlOf(const EraseViewLock&) {
-  return DeleteFrom({kTableOf<ViewLockRow>}, "database_name = ?1 AND view_name = ?2");
-}
-std::vector<std::string> SqlOf(const EraseAbortedTxns&) {
-  return DeleteFrom({kTableOf<AbortedTxnsRow>}, "first_txn_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseDatabase&) {
-  return DeleteFrom({kTableOf<DatabaseRow>}, "database_name = ?1");
-}
-std::vector<std::string> SqlOf(const EraseTable&) {
-  return DeleteFrom({kTableOf<TableRow>,
-                     kTableOf<PartitionRow>,
-                     kTableOf<AttachmentRow>,
-                     kTableOf<HistoryRow>,
-                     kTableOf<FileRow>,
-                     kTableOf<UnrecordedRow>,
-                     kTableOf<WriteIdRow>,
-                     kTableOf<ResolvedWriteIdRow>,
-                     kTableOf<AbortedWriteIdsRow>,
-                     kTableOf<WriteMarkRow>,
-                     kTableOf<TableChangeRow>},
-                    "table_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseDroppedTable&) {
-  return DeleteFrom({kTableOf<DroppedTableRow>}, "table_id = ?1");
-}
-std::vector<std::string> SqlOf(const ErasePartition&) {
-  return DeleteFrom({kTableOf<PartitionRow>}, "table_id = ?1 AND partition_name = ?2");
-}
-std::vector<std::string> SqlOf(const EraseRetiredLocation&) {
-  return DeleteFrom({kTableOf<RetiredLocationRow>}, "location = ?1");
-}
-std::vector<std::string> SqlOf(const EraseAttachment&) {
-  return DeleteFrom({kTableOf<AttachmentRow>}, "table_id = ?1 AND scope = ?2 AND key = ?3");
-}
-std::vector<std::string> SqlOf(const EraseHistory&) {
-  return DeleteFrom({kTableOf<HistoryRow>},
-                    "table_id = ?1 AND kind = ?2 AND partition_name = ?3 AND number = ?4");
-}
-std::vector<std::string> SqlOf(const EraseNotifications&) {
-  return DeleteFrom({kTableOf<NotificationRow>}, "first_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseFile&) {
-  return DeleteFrom({kTableOf<FileRow>}, "table_id = ?1 AND partition_name = ?2 AND path = ?3");
-}
-std::vector<std::string> SqlOf(const EraseUnrecorded&) {
-  return DeleteFrom({kTableOf<UnrecordedRow>}, "table_id = ?1 AND partition_name = ?2");
-}
-std::vector<std::string> SqlOf(const EraseWriteId&) {
-  return DeleteFrom({kTableOf<WriteIdRow>}, "table_id = ?1 AND write_id = ?2");
-}
-std::vector<std::string> SqlOf(const EraseAbortedWriteIds&) {
-  return DeleteFrom({kTableOf<AbortedWriteIdsRow>}, "table_id = ?1 AND first_write_id = ?2");
-}
-std::vector<std::string> SqlOf(const EraseComponents&) {
-  return DeleteFrom({kTableOf<ComponentRow>}, "txn_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseComponent&) {
-  return DeleteFrom({kTableOf<ComponentRow>},
-                    "txn_id = ?1 AND table_id = ?2 AND partition_name = ?3 AND operation = ?4");
-}
-std::vector<std::string> SqlOf(const EraseWriteMark&) {
-  return DeleteFrom({kTableOf<WriteMarkRow>}, "table_id = ?1 AND partition_name = ?2");
-}
-std::vector<std::string> SqlOf(const EraseLock&) {
-  return DeleteFrom({kTableOf<LockRow>}, "lock_id = ?1");
-}
-std::vector<std::string> SqlOf(const EraseCompaction&) {
-  return DeleteFrom({kTableOf<CompactionRow>}, "compaction_id = ?1");
-}
-std::vector<std::string> SqlOf(const ForgetResolved&) {
-  return DeleteFrom({kTableOf<ResolvedTxnRow>, kTableOf<ResolvedWriteIdRow>}, "end_seq <= ?1");
+SqlTexts SqlOf(const EraseDroppedTable& e) { return DeleteFrom<DroppedTableRow>(e); }
+SqlTexts SqlOf(const ErasePartition& e) { return DeleteFrom<PartitionRow>(e); }
+SqlTexts SqlOf(const EraseRetiredLocation& e) { return DeleteFrom<RetiredLocationRow>(e); }
+SqlTexts SqlOf(const EraseAttachment& e) { return DeleteFrom<AttachmentRow>(e); }
+SqlTexts SqlOf(const EraseHistory& e) { return DeleteFrom<HistoryRow>(e); }
+SqlTexts SqlOf(const EraseNotifications& e) { return DeleteFrom<NotificationRow>(e); }
+SqlTexts SqlOf(const EraseFile& e) { return DeleteFrom<FileRow>(e); }
+SqlTexts SqlOf(const EraseUnrecorded& e) { return DeleteFrom<UnrecordedRow>(e); }
+SqlTexts SqlOf(const EraseWriteId& e) { return DeleteFrom<WriteIdRow>(e); }
+SqlTexts SqlOf(const EraseAbortedWriteIds& e) { return DeleteFrom<AbortedWriteIdsRow>(e); }
+SqlTexts SqlOf(const EraseComponents& e) { return DeleteFrom<ComponentRow>(e); }
+SqlTexts SqlOf(const EraseComponent& e) { return DeleteFrom<ComponentRow>(e); }
+SqlTexts SqlOf(const EraseWriteMark& e) { return DeleteFrom<WriteMarkRow>(e); }
+SqlTexts SqlOf(const EraseLock& e) { return DeleteFrom<LockRow>(e); }
+SqlTexts SqlOf(const EraseCompaction& e) { return DeleteFrom<CompactionRow>(e); }
+SqlTexts SqlOf(const ForgetResolved& e) {
+  return DeleteFrom<ResolvedTxnRow, ResolvedWriteIdRow>(e, "<=");
 }
 
 }  // namespace
 
 template <size_t... kIndex>
 absl::Status UnitWriter::PrepareAll(std::index_sequence<kIndex...>) {
-  const std::vector<std::string> sql[] = {SqlOf(std::variant_alternative_t<kIndex, Effect>{})...};
+  const SqlTexts sql[] = {SqlOf(std::variant_alternative_t<kIndex, Effect>{})...};
   for (size_t i = 0; i < statements_.size(); ++i) {
     for (const std::string& text : sql[i]) {
       SKEP_ASSIGN_OR_RETURN(Statement statement, db_.Prepare(text));
