@@ -19,10 +19,12 @@ using Order = std::optional<int>;
 struct Orders {
   bool less = false, equal = false, greater = false, unordered = false;
 
-  bool AnyBut(bool Orders::* one) const {
-    Orders others = *this;
-    others.*one = false;
-    return others.less || others.equal || others.greater || others.unordered;
+  bool AnyOf(Orders set) const {
+    return (less && set.less) || (equal && set.equal) || (greater && set.greater) ||
+           (unordered && set.unordered);
+  }
+  bool AnyBut(Orders set) const {
+    return AnyOf({!set.less, !set.equal, !set.greater, !set.unordered});
   }
 };
 

@@ -15,6 +15,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/vectorized.h"
 #include "storage/format/compare_values.h"
+#include "storage/format/value_text.h"
 #include "storage/model/errors.h"
 
 namespace skep::format {
@@ -60,17 +61,8 @@ bool IsLeaf(PredicateOp op) {
   return op != PredicateOp::kAnd && op != PredicateOp::kOr && op != PredicateOp::kNot;
 }
 
-bool CanCompare(TypeKind kind) {
-  switch (kind) {
-    case TypeKind::kList:
-    case TypeKind::kMap:
-    case TypeKind::kStruct:
-    case TypeKind::kUnion:
-    case TypeKind::kBinary:
-      return false;
-    default:
-      return true;
-  }
+bool CanCompare(const HiveType& type) {
+  return IsPrimitive(type) && type.kind != TypeKind::kBinary;
 }
 
 absl::StatusOr<const Column*> FindColumn(const std::string& name,
@@ -143,7 +135,7 @@ struct BoundPredicate::Node {
     SKEP_ASSIGN_OR_RETURN(const Column* column, FindColumn(predicate.column, columns));
     node->column = column->name;
     node->type = column->type;
-    if (!predicate.literals.empty() && !CanCompare(column->type.kind)) {
+    if (!predicate.literals.empty() && !CanCompare(column->type)) {
       return MakeError(ErrorReason::kInvalidRequest,
                        "column " + column->name + " of type " + column->type.ToString() +
                            " cannot be compared; IS NULL is all that works on it",
@@ -221,40 +213,19 @@ struct BoundPredicate::Node {
     const Orders orders = OrdersOf(range, literals[0], equality);
     bool is_true = false, is_false = true;
     switch (op) {
-      case PredicateOp::kEq:
-      case PredicateOp::kNullSafeEq:
-        is_true = orders.equal;
-        is_false = orders.AnyBut(&Orders::equal);
-        break;
-      case PredicateOp::kNotEq:
-        is_true = orders.AnyBut(&Orders::equal);
-        is_false = orders.equal;
-        break;
-      case PredicateOp::kLt:
-        is_true = orders.less;
-        is_false = orders.AnyBut(&Orders::less);
-        break;
-      case PredicateOp::kLe:
-        is_true = orders.less || orders.equal;
-        is_false = orders.greater || orders.unordered;
-        break;
-      case PredicateOp::kGt:
-        is_true = orders.greater;
-        is_false = orders.AnyBut(&Orders::greater);
-        break;
-      case PredicateOp::kGe:
-        is_true = orders.greater || orders.equal;
-        is_false = orders.less || orders.unordered;
-        break;
       case PredicateOp::kBetween: {
         const Orders high = OrdersOf(range, literals[1], equality);
         is_true = (orders.equal || orders.greater) && (high.equal || high.less);
         break;
       }
-      default:  // kIn
+      case PredicateOp::kIn:
         is_true = std::any_of(literals.begin(), literals.end(), [&](const Literal& literal) {
           return OrdersOf(range, literal, equality).equal;
         });
+        break;
+      default:
+        is_true = orders.AnyOf(OrdersThatSatisfy(op));
+        is_false = orders.AnyBut(OrdersThatSatisfy(op));
     }
     return possible | (is_true ? kCanBeTrue : 0) | (is_false ? kCanBeFalse : 0);
   }
