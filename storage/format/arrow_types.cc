@@ -21,21 +21,7 @@ std::shared_ptr<arrow::DataType> StructOf(const HiveType& type) {
   return arrow::struct_(std::move(fields));
 }
 
-std::shared_ptr<arrow::DataType> UnionOf(const HiveType& type) {
-  arrow::FieldVector fields{arrow::field("tag", arrow::int8())};
-  for (size_t i = 0; i < type.children.size(); ++i) {
-    fields.push_back(arrow::field("f" + std::to_string(i), ArrowTypeOf(type.children[i])));
-  }
-  return arrow::struct_(std::move(fields));
-}
-
-HiveType Simple(TypeKind kind) {
-  HiveType type;
-  type.kind = kind;
-  return type;
-}
-
-// What UnionOf makes: a first field `tag: int8`, then f0, f1, …
+// What UnionAsStruct makes: a first field `tag: int8`, then f0, f1, …
 bool LooksLikeUnion(const arrow::StructType& type) {
   if (type.num_fields() < 2 || type.field(0)->name() != "tag" ||
       type.field(0)->type()->id() != arrow::Type::INT8) {
@@ -49,7 +35,7 @@ bool LooksLikeUnion(const arrow::StructType& type) {
 
 absl::StatusOr<HiveType> HiveStructOf(const arrow::StructType& type) {
   const bool is_union = LooksLikeUnion(type);
-  HiveType out = Simple(is_union ? TypeKind::kUnion : TypeKind::kStruct);
+  HiveType out{is_union ? TypeKind::kUnion : TypeKind::kStruct};
   for (int i = is_union ? 1 : 0; i < type.num_fields(); ++i) {
     SKEP_ASSIGN_OR_RETURN(HiveType child, HiveTypeOf(*type.field(i)->type()));
     out.children.push_back(std::move(child));
@@ -58,10 +44,12 @@ absl::StatusOr<HiveType> HiveStructOf(const arrow::StructType& type) {
   return out;
 }
 
-absl::StatusOr<HiveType> HiveListOf(const arrow::DataType& element) {
-  HiveType out = Simple(TypeKind::kList);
-  SKEP_ASSIGN_OR_RETURN(HiveType child, HiveTypeOf(element));
-  out.children.push_back(std::move(child));
+absl::StatusOr<HiveType> HiveNestedOf(TypeKind kind, const arrow::DataTypeVector& parts) {
+  HiveType out{kind};
+  for (const auto& part : parts) {
+    SKEP_ASSIGN_OR_RETURN(HiveType child, HiveTypeOf(*part));
+    out.children.push_back(std::move(child));
+  }
   return out;
 }
 
@@ -72,10 +60,8 @@ absl::StatusOr<HiveType> HiveDecimalOf(const arrow::DataType& type) {
                      type.ToString() + " has no type in Hive: the scale must be 0 … precision",
                      {{"what", type.ToString()}});
   }
-  HiveType out = Simple(TypeKind::kDecimal);
-  out.precision = decimal.precision();
-  out.scale = decimal.scale();
-  return out;
+  return HiveType{
+      .kind = TypeKind::kDecimal, .precision = decimal.precision(), .scale = decimal.scale()};
 }
 
 }  // namespace
@@ -117,7 +103,7 @@ std::shared_ptr<arrow::DataType> ArrowTypeOf(const HiveType& type) {
     case TypeKind::kStruct:
       return StructOf(type);
     case TypeKind::kUnion:
-      return UnionOf(type);
+      return StructOf(UnionAsStruct(type));
   }
   return arrow::null();
 }
@@ -125,60 +111,55 @@ std::shared_ptr<arrow::DataType> ArrowTypeOf(const HiveType& type) {
 absl::StatusOr<HiveType> HiveTypeOf(const arrow::DataType& type) {
   switch (type.id()) {
     case arrow::Type::BOOL:
-      return Simple(TypeKind::kBoolean);
+      return HiveType{TypeKind::kBoolean};
     case arrow::Type::INT8:
-      return Simple(TypeKind::kTinyint);
+      return HiveType{TypeKind::kTinyint};
     case arrow::Type::UINT8:
     case arrow::Type::INT16:
-      return Simple(TypeKind::kSmallint);
+      return HiveType{TypeKind::kSmallint};
     case arrow::Type::UINT16:
     case arrow::Type::INT32:
-      return Simple(TypeKind::kInt);
+      return HiveType{TypeKind::kInt};
     case arrow::Type::UINT32:
     case arrow::Type::UINT64:
     case arrow::Type::INT64:
-      return Simple(TypeKind::kBigint);
+      return HiveType{TypeKind::kBigint};
     case arrow::Type::FLOAT:
-      return Simple(TypeKind::kFloat);
+      return HiveType{TypeKind::kFloat};
     case arrow::Type::DOUBLE:
-      return Simple(TypeKind::kDouble);
+      return HiveType{TypeKind::kDouble};
     case arrow::Type::NA:
     case arrow::Type::STRING:
     case arrow::Type::LARGE_STRING:
-      return Simple(TypeKind::kString);
+      return HiveType{TypeKind::kString};
     case arrow::Type::BINARY:
     case arrow::Type::LARGE_BINARY:
     case arrow::Type::FIXED_SIZE_BINARY:
-      return Simple(TypeKind::kBinary);
+      return HiveType{TypeKind::kBinary};
     case arrow::Type::DATE32:
-      return Simple(TypeKind::kDate);
+      return HiveType{TypeKind::kDate};
     case arrow::Type::TIMESTAMP:
-      return Simple(static_cast<const arrow::TimestampType&>(type).timezone().empty()
-                        ? TypeKind::kTimestamp
-                        : TypeKind::kTimestampLocalTz);
+      return HiveType{static_cast<const arrow::TimestampType&>(type).timezone().empty()
+                          ? TypeKind::kTimestamp
+                          : TypeKind::kTimestampLocalTz};
     case arrow::Type::DECIMAL128:
       return HiveDecimalOf(type);
     case arrow::Type::DICTIONARY:
       return HiveTypeOf(*static_cast<const arrow::DictionaryType&>(type).value_type());
     case arrow::Type::LIST:
     case arrow::Type::LARGE_LIST:
-      return HiveListOf(*type.field(0)->type());
+      return HiveNestedOf(TypeKind::kList, {type.field(0)->type()});
     case arrow::Type::MAP: {
       const auto& map = static_cast<const arrow::MapType&>(type);
-      HiveType out = Simple(TypeKind::kMap);
-      for (const auto& part : {map.key_type(), map.item_type()}) {
-        SKEP_ASSIGN_OR_RETURN(HiveType child, HiveTypeOf(*part));
-        out.children.push_back(std::move(child));
-      }
-      return out;
+      return HiveNestedOf(TypeKind::kMap, {map.key_type(), map.item_type()});
     }
     case arrow::Type::STRUCT:
       return HiveStructOf(static_cast<const arrow::StructType&>(type));
     case arrow::Type::EXTENSION: {
       const auto& extension = static_cast<const arrow::ExtensionType&>(type);
-      if (extension.extension_name() == "skep.timestamp") return Simple(TypeKind::kTimestamp);
+      if (extension.extension_name() == "skep.timestamp") return HiveType{TypeKind::kTimestamp};
       if (extension.extension_name() == "skep.timestamp_ltz")
-        return Simple(TypeKind::kTimestampLocalTz);
+        return HiveType{TypeKind::kTimestampLocalTz};
       break;
     }
     default:

@@ -39,16 +39,10 @@ constexpr uint64_t kMostRowsInStripe = 1 << 30;  // readers count them in 31 bit
 constexpr uint32_t kMostBloomRows = 1 << 18;
 constexpr double kLeastFalsePositives = 1e-9;
 
-HiveType Simple(TypeKind kind) {
-  HiveType type;
-  type.kind = kind;
-  return type;
-}
-
 HiveType RootType(const std::vector<Column>& columns, RowLayout layout) {
-  HiveType root = Simple(TypeKind::kStruct);
+  HiveType root{TypeKind::kStruct};
   for (const AcidField& field : kAcidFields) {
-    root.children.push_back(Simple(field.kind));
+    root.children.push_back(HiveType{field.kind});
     root.field_names.emplace_back(field.name);
   }
   for (const Column& column : columns) {
