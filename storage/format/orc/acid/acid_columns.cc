@@ -89,12 +89,7 @@ absl::Status AcidColumns::ReadValues(int64_t count, Batch* batch) {
 }
 
 absl::Status AcidColumns::ReadRuns(int64_t count, Batch* batch) {
-  batch->runs.clear();
-  batch->operation.clear();
-  batch->original_write_id.clear();
-  batch->bucket.clear();
-  batch->row_id.clear();
-  batch->current_write_id.clear();
+  batch->ClearKeys();
   SKEP_RETURN_IF_ERROR(CheckPresence(count));
   for (int64_t done = 0; done < count;) {
     auto take = static_cast<size_t>(count - done);

@@ -31,15 +31,6 @@ void ForEachWithin(RowRange run, KeptRanges kept, const Visit& visit) {
 
 }  // namespace
 
-void AppendRange(RowRange range, std::vector<RowRange>* ranges) {
-  if (range.begin >= range.end) return;
-  if (!ranges->empty() && ranges->back().end == range.begin) {
-    ranges->back().end = range.end;
-  } else {
-    ranges->push_back(range);
-  }
-}
-
 absl::Status StreamCutter::Seek(PositionCursor& positions) {
   const ByteStream::Position position = positions.Bytes();
   SKEP_RETURN_IF_ERROR(in_.Seek(position));

@@ -21,9 +21,6 @@ namespace skep::orc {
 // Ascending, and none is empty.
 using KeptRanges = std::span<const RowRange>;
 
-// Extends the last range if `range` follows it. Ignores an empty one.
-void AppendRange(RowRange range, std::vector<RowRange>* ranges);
-
 // Tells the output which chunk its bytes come from. Every byte that is read from `in` must be kept
 // or dropped, in order. Both streams must have the same codec and outlive the cutter.
 class StreamCutter {

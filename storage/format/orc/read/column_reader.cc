@@ -10,6 +10,7 @@
 #include "storage/base/vectorized.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/orc/read/spread.h"
+#include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 
@@ -74,11 +75,7 @@ ColumnReader::ColumnReader(StripeSource& source, const PlanNode& node)
 }
 
 ColumnReaderOr ColumnReader::Make(StripeSource& source, const PlanNode& node) {
-  const EncodingKind encoding = source.encoding(node.column).kind;
-  const bool is_text = node.type.kind == TypeKind::kString || node.type.kind == TypeKind::kChar ||
-                       node.type.kind == TypeKind::kVarchar;
-  if (!is_text &&
-      (encoding == EncodingKind::kDictionary || encoding == EncodingKind::kDictionaryV2)) {
+  if (source.encoding(node.column).is_dictionary() && !format::IsCharacterType(node.type)) {
     return ColumnError(
         ErrorReason::kCorruptFile, source, node, "a dictionary for " + node.type.ToString());
   }

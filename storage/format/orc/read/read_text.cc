@@ -22,10 +22,6 @@ namespace {
 
 constexpr int64_t kMostBytes = std::numeric_limits<int32_t>::max();
 
-bool IsDictionary(const Encoding& encoding) {
-  return encoding.kind == EncodingKind::kDictionary || encoding.kind == EncodingKind::kDictionaryV2;
-}
-
 // Copies a value that is mostly short; both sides have slack behind them.
 void CopyShort(const uint8_t* from, size_t length, uint8_t* to) {
   static_assert(ByteStream::kSlack >= 16);
@@ -328,7 +324,7 @@ class DictionaryReader final : public TextReader {
 }  // namespace
 
 ColumnReaderOr MakeTextReader(StripeSource& source, const PlanNode& node) {
-  if (IsDictionary(source.encoding(node.column))) {
+  if (source.encoding(node.column).is_dictionary()) {
     return std::unique_ptr<ColumnReader>(new DictionaryReader(source, node));
   }
   return std::unique_ptr<ColumnReader>(new DirectReader(source, node));

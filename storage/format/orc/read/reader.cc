@@ -222,12 +222,10 @@ class Stream final : public BatchStream {
           [&](uint32_t column, const HiveType& type, bool bounded, const format::Literal& literal) {
             return stripe_->GroupMayHold(column, number, type, bounded, literal);
           });
-      if (!ranges.MayMatch(options_)) {
-        ++counters_.groups_skipped;
-      } else if (!ranges_.empty() && ranges_.back().end == part.begin) {
-        ranges_.back().end = part.end;
+      if (ranges.MayMatch(options_)) {
+        AppendRange(part, &ranges_);
       } else {
-        ranges_.push_back(part);
+        ++counters_.groups_skipped;
       }
     }
   }
@@ -239,7 +237,7 @@ class Stream final : public BatchStream {
     batch->length = count;
     batch->rows = nullptr;
     batch->row_struct_validity = nullptr;
-    if (!plan_.reads_keys) DropKeys(batch);
+    if (!plan_.reads_keys) batch->ClearKeys();  // of a file that it was used for before
     if (implied_keys_) batch->runs.push_back(implied_keys_->Slice(next_row_, count));
     if (stripe_ != nullptr) {
       SKEP_RETURN_IF_ERROR(stripe_->ReadKeys(next_row_, count, options_.acid_runs, batch));
@@ -288,16 +286,6 @@ class Stream final : public BatchStream {
     part.begin += batch->length;
     if (part.begin == part.end) ++next_part_;
     return absl::OkStatus();
-  }
-
-  // Of another file that the batch was used for before.
-  static void DropKeys(Batch* batch) {
-    batch->operation.clear();
-    batch->original_write_id.clear();
-    batch->bucket.clear();
-    batch->row_id.clear();
-    batch->current_write_id.clear();
-    batch->runs.clear();
   }
 
   static void MoveKeys(Batch* from, Batch* to) {

@@ -45,6 +45,16 @@ struct RowRange {
   friend bool operator==(const RowRange&, const RowRange&) = default;
 };
 
+// Extends the last range if `range` follows it. Ignores an empty one.
+inline void AppendRange(RowRange range, std::vector<RowRange>* ranges) {
+  if (range.begin >= range.end) return;
+  if (!ranges->empty() && ranges->back().end == range.begin) {
+    ranges->back().end = range.end;
+  } else {
+    ranges->push_back(range);
+  }
+}
+
 // Rows in file order. `rows` holds the wanted columns in the vocabulary of
 // storage/format/vocabulary.h.
 struct Batch {
@@ -65,6 +75,16 @@ struct Batch {
   // With ReadOptions::filter: the rows that passed. The values of the others are arbitrary, and if
   // none passed, `rows` may be null.
   format::RowSelection selection;
+
+  // Empties the system columns, in both forms.
+  void ClearKeys() {
+    operation.clear();
+    original_write_id.clear();
+    bucket.clear();
+    row_id.clear();
+    current_write_id.clear();
+    runs.clear();
+  }
 };
 
 // How the system columns of an ACID file are found.

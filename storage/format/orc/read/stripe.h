@@ -48,6 +48,9 @@ struct Encoding {
   uint32_t dictionary_size = 0;
   bool bloom_in_utc = false;  // RI-9: how the column's bloom filters took timestamps
 
+  bool is_dictionary() const {
+    return kind == EncodingKind::kDictionary || kind == EncodingKind::kDictionaryV2;
+  }
   bool is_v2() const {
     return kind == EncodingKind::kDirectV2 || kind == EncodingKind::kDictionaryV2;
   }
