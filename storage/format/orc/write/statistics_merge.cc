@@ -69,31 +69,23 @@ void MergeStrings(const proto::StringStatistics& from, proto::StringStatistics* 
   }
 }
 
-struct ScaledDecimal {
-  arrow::Decimal256 value;  // of scale 38
-  bool ok = false;
-};
-
-ScaledDecimal ParseDecimal(const std::string& text) {
+// Of scale 38.
+std::optional<arrow::Decimal256> ParseDecimal(const std::string& text) {
   constexpr int32_t kScale = 38;
-  ScaledDecimal out;
   int32_t precision = 0, scale = 0;
   arrow::Decimal256 value;
-  if (!arrow::Decimal256::FromString(text, &value, &precision, &scale).ok()) return out;
+  if (!arrow::Decimal256::FromString(text, &value, &precision, &scale).ok()) return std::nullopt;
   const arrow::Result<arrow::Decimal256> scaled = value.Rescale(scale, kScale);
-  if (!scaled.ok()) return out;
-  out.value = *scaled;
-  out.ok = true;
-  return out;
+  return scaled.ok() ? std::optional(*scaled) : std::nullopt;
 }
 
 // nullopt where the sum has more than 38 digits, or a text is no decimal.
 std::optional<std::string> AddDecimals(const std::string& a, const std::string& b) {
   constexpr int32_t kScale = 38, kMostDigits = 38;
-  const ScaledDecimal left = ParseDecimal(a), right = ParseDecimal(b);
-  if (!left.ok || !right.ok) return std::nullopt;
+  const auto left = ParseDecimal(a), right = ParseDecimal(b);
+  if (!left || !right) return std::nullopt;
   std::string sum =
-      format::DecimalText(arrow::Decimal256(left.value + right.value).ToIntegerString(), kScale);
+      format::DecimalText(arrow::Decimal256(*left + *right).ToIntegerString(), kScale);
   const auto digits =
       std::count_if(sum.begin(), sum.end(), [](char c) { return c >= '0' && c <= '9'; });
   if (digits > kMostDigits) return std::nullopt;
@@ -102,11 +94,11 @@ std::optional<std::string> AddDecimals(const std::string& a, const std::string& 
 
 // False where a text is no decimal: the caller gives the bounds up.
 bool MergeDecimals(const proto::DecimalStatistics& from, proto::DecimalStatistics* into) {
-  const ScaledDecimal low = ParseDecimal(from.minimum()), our_low = ParseDecimal(into->minimum());
-  const ScaledDecimal high = ParseDecimal(from.maximum()), our_high = ParseDecimal(into->maximum());
-  if (!low.ok || !high.ok || !our_low.ok || !our_high.ok) return false;
-  if (low.value < our_low.value) into->set_minimum(from.minimum());
-  if (our_high.value < high.value) into->set_maximum(from.maximum());
+  const auto low = ParseDecimal(from.minimum()), our_low = ParseDecimal(into->minimum());
+  const auto high = ParseDecimal(from.maximum()), our_high = ParseDecimal(into->maximum());
+  if (!low || !high || !our_low || !our_high) return false;
+  if (*low < *our_low) into->set_minimum(from.minimum());
+  if (*our_high < *high) into->set_maximum(from.maximum());
   const std::optional<std::string> sum =
       from.has_sum() && into->has_sum() ? AddDecimals(from.sum(), into->sum()) : std::nullopt;
   if (sum) {
