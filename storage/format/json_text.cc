@@ -12,18 +12,6 @@ namespace {
 
 constexpr std::string_view kReplacement = "\xEF\xBF\xBD";
 
-// The length of the valid UTF-8 sequence at the start of `text`, 0 if there is none.
-size_t ValidSequence(std::string_view text) {
-  const auto lead = static_cast<uint8_t>(text[0]);
-  const size_t length = lead < 0x80    ? 1
-                        : lead >= 0xF0 ? 4
-                        : lead >= 0xE0 ? 3
-                        : lead >= 0xC2 ? 2
-                                       : 0;
-  if (length == 0 || length > text.size() || !IsValidUtf8(text.substr(0, length))) return 0;
-  return length;
-}
-
 void AppendControl(uint8_t byte, std::string* out) {
   constexpr std::string_view kHex = "0123456789abcdef";
   switch (byte) {
@@ -76,7 +64,7 @@ void AppendJsonString(std::string_view text, std::string* out) {
       AppendControl(byte, out);
     } else if (byte < 0x80) {
       out->push_back(text[0]);
-    } else if (const size_t valid = ValidSequence(text); valid > 0) {
+    } else if (const size_t valid = Utf8SequenceLength(text); valid > 0) {
       *out += text.substr(0, valid);
       used = valid;
     } else {
