@@ -26,6 +26,19 @@ std::optional<int64_t> ParseInt64(std::string_view text) {
   return value;
 }
 
+std::optional<std::vector<int64_t>> ParseInt64List(std::string_view text,
+                                                   char separator,
+                                                   size_t count) {
+  std::vector<int64_t> numbers;
+  for (const std::string_view part : SplitText(text, separator)) {
+    const std::optional<int64_t> number = ParseInt64(part);
+    if (!number) return std::nullopt;
+    numbers.push_back(*number);
+  }
+  if (numbers.size() != count) return std::nullopt;
+  return numbers;
+}
+
 std::optional<double> ParseDouble(std::string_view text) {
   double value = 0;
   const char* end = text.data() + text.size();

@@ -17,6 +17,10 @@ namespace skep {
 // The whole of `text` as a decimal number: no sign unless negative, no blanks, no overflow.
 std::optional<int64_t> ParseInt64(std::string_view text);
 std::optional<double> ParseDouble(std::string_view text);
+// Exactly `count` integers.
+std::optional<std::vector<int64_t>> ParseInt64List(std::string_view text,
+                                                   char separator,
+                                                   size_t count);
 // "0", "500MB", "1.5 GiB" or "2g", in any case. KB counts in thousands and KiB in 1024s.
 std::optional<int64_t> ParseByteSize(std::string_view text);
 

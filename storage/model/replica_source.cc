@@ -14,14 +14,9 @@ std::string ReplicaSource::ToString() const {
 }
 
 std::optional<ReplicaSource> ReplicaSource::Parse(std::string_view text) {
-  std::vector<int64_t> numbers;
-  for (const std::string_view part : SplitText(text, '/')) {
-    const std::optional<int64_t> number = ParseInt64(part);
-    if (!number) return std::nullopt;
-    numbers.push_back(*number);
-  }
-  if (numbers.size() != 3) return std::nullopt;
-  return ReplicaSource{static_cast<uint64_t>(numbers[0]), TableId(numbers[1]), TxnId(numbers[2])};
+  const std::optional<std::vector<int64_t>> ids = ParseInt64List(text, '/', 3);
+  if (!ids) return std::nullopt;
+  return ReplicaSource{static_cast<uint64_t>((*ids)[0]), TableId((*ids)[1]), TxnId((*ids)[2])};
 }
 
 std::string Promotion::ToString() const {

@@ -16,18 +16,6 @@ const std::string* Find(const Tail& tail, std::string_view key) {
   return at == tail.user_metadata.end() ? nullptr : &at->second;
 }
 
-// `count` decimal numbers separated by commas.
-std::optional<std::vector<int64_t>> ParseNumbers(std::string_view text, size_t count) {
-  std::vector<int64_t> numbers;
-  for (const std::string_view part : SplitText(text, ',')) {
-    const std::optional<int64_t> number = ParseInt64(part);
-    if (!number) return std::nullopt;
-    numbers.push_back(*number);
-  }
-  if (numbers.size() != count) return std::nullopt;
-  return numbers;
-}
-
 }  // namespace
 
 std::optional<std::vector<AcidKey>> KeyIndexOf(const Tail& tail) {
@@ -36,7 +24,7 @@ std::optional<std::vector<AcidKey>> KeyIndexOf(const Tail& tail) {
   std::vector<AcidKey> keys;
   for (const std::string_view part : SplitText(*text, ';')) {
     if (part.empty()) continue;  // what follows the last ';'
-    const std::optional<std::vector<int64_t>> numbers = ParseNumbers(part, 3);
+    const std::optional<std::vector<int64_t>> numbers = ParseInt64List(part, ',', 3);
     if (!numbers || (*numbers)[1] < std::numeric_limits<int32_t>::min() ||
         (*numbers)[1] > std::numeric_limits<int32_t>::max()) {
       return std::nullopt;
@@ -50,7 +38,7 @@ std::optional<std::vector<AcidKey>> KeyIndexOf(const Tail& tail) {
 std::optional<AcidStats> AcidStatsOf(const Tail& tail) {
   const std::string* text = Find(tail, kAcidStatsEntry);
   if (text == nullptr) return std::nullopt;
-  const std::optional<std::vector<int64_t>> numbers = ParseNumbers(*text, 3);
+  const std::optional<std::vector<int64_t>> numbers = ParseInt64List(*text, ',', 3);
   if (!numbers) return std::nullopt;
   return AcidStats{(*numbers)[0], (*numbers)[1], (*numbers)[2]};
 }
