@@ -15,16 +15,8 @@
 namespace skep::table {
 namespace {
 
-constexpr std::string_view kOrcMagic = "ORC";
 constexpr int64_t kLengthBytes = 8;
 constexpr size_t kOperationColumn = 1;
-
-absl::StatusOr<bool> BeginsLikeOrc(const fs::RandomAccessFile& file) {
-  std::array<char, kOrcMagic.size()> head{};
-  if (file.size() < static_cast<int64_t>(head.size())) return false;
-  SKEP_RETURN_IF_ERROR(file.ReadAt(0, head.size(), head.data()));
-  return std::string_view(head.data(), head.size()) == kOrcMagic;
-}
 
 }  // namespace
 
@@ -61,7 +53,7 @@ absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
         fmt::format(
             "{} bytes were flushed by its side file, but it ends at {}", length, (*file)->size()));
   }
-  SKEP_ASSIGN_OR_RETURN(const bool is_orc, BeginsLikeOrc(**file));
+  SKEP_ASSIGN_OR_RETURN(const bool is_orc, orc::StartsWithMagic(**file));
   if (!is_orc) {
     return MakeError(ErrorReason::kNotSupported,
                      fmt::format("{} is not an ORC file: full-ACID tables hold only ORC. For "

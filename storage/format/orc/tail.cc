@@ -57,12 +57,6 @@ absl::Status ReadEnd(const fs::RandomAccessFile& file, uint64_t wanted, Sections
                      tail->bytes.data());
 }
 
-absl::StatusOr<bool> StartsWithMagic(const fs::RandomAccessFile& file) {
-  std::array<char, kMagic.size()> head{};
-  SKEP_RETURN_IF_ERROR(file.ReadAt(0, static_cast<int64_t>(head.size()), head.data()));
-  return std::string_view(head.data(), head.size()) == kMagic;
-}
-
 // A file that begins as ORC but does not end as one was cut off or is still being written.
 absl::Status NoTail(const fs::RandomAccessFile& file, uint64_t length, std::string_view what) {
   const absl::StatusOr<bool> magic = StartsWithMagic(file);
@@ -241,6 +235,13 @@ bool IsIcebergCopy(const proto::Footer& footer) {
 }
 
 }  // namespace
+
+absl::StatusOr<bool> StartsWithMagic(const fs::RandomAccessFile& file) {
+  std::array<char, kMagic.size()> head{};
+  if (file.size() < std::ssize(head)) return false;
+  SKEP_RETURN_IF_ERROR(file.ReadAt(0, static_cast<int64_t>(head.size()), head.data()));
+  return std::string_view(head.data(), head.size()) == kMagic;
+}
 
 std::string_view CompressionName(Compression compression) {
   return kCompressionNames[static_cast<size_t>(compression)];

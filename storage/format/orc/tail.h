@@ -143,6 +143,9 @@ absl::StatusOr<Tail> ReadTail(const fs::RandomAccessFile& file, int64_t length);
 // be read of it, and nothing of that was checked against what could not.
 absl::Status ReadTailAsFar(const fs::RandomAccessFile& file, int64_t length, Tail* tail);
 
+// Whether the file begins with "ORC".
+absl::StatusOr<bool> StartsWithMagic(const fs::RandomAccessFile& file);
+
 // ---- Hive's ACID metadata in user_metadata ----
 
 struct AcidKey {
