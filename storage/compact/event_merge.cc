@@ -169,7 +169,7 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
   SKEP_ASSIGN_OR_RETURN(auto reader, table::OpenSource(fs_, file, reader_options, read_options));
   orc::StoredRows stored;
   if (has_rows && !mapping) {
-    if (!stays_encoded(reader->tail()))
+    if (!stays_encoded(reader->file()->tail()))
       return table::CorruptError(file.path, "changed while it was being read");
     stored = {reader->file(), input.rows ? input.rows->end : INT64_MAX, options_.batch_rows};
   }

@@ -51,8 +51,6 @@ class CheckedReader final : public SourceReader {
   }
 
   const std::shared_ptr<orc::Reader>& file() const override { return reader_; }
-  const orc::Tail& tail() const override { return reader_->tail(); }
-  const std::vector<Column>& columns() const override { return reader_->columns(); }
   const orc::ReadCounters& counters() const override { return stream_->counters(); }
 
   absl::StatusOr<std::unique_ptr<orc::Batch>> Next() override {

@@ -88,8 +88,6 @@ class SourceReader {
  public:
   virtual ~SourceReader() = default;
   virtual const std::shared_ptr<orc::Reader>& file() const = 0;
-  virtual const orc::Tail& tail() const = 0;
-  virtual const std::vector<Column>& columns() const = 0;
   virtual absl::StatusOr<std::unique_ptr<orc::Batch>> Next() = 0;
   virtual const orc::ReadCounters& counters() const = 0;
 };
