@@ -41,166 +41,136 @@ Item ReadGrant(const std::string& grant) {
 
 void AddThriftKeys(std::vector<Setting>* table) {
   table->push_back(TextKey(
-      "thrift.listen",
+      SKEP_FIELD(thrift.listen),
       "",
       "Serve the Hive metastore's protocol on this port of loopback, or on HOST:PORT; empty: off.",
-      [](Settings& s) -> auto& { return s.thrift.listen; },
       [](const std::string& text) {
         const bool valid = !text.starts_with("unix:") && CheckEndpoint(ThriftAddress(text)).empty();
         return text.empty() || valid ? "" : "PORT or HOST:PORT, as \"9083\"";
       }));
-  table->push_back(IntegerKey(
-      "thrift.max_connections",
-      "1024",
-      "Maximum Thrift connections, each with a thread; further ones wait.",
-      [](Settings& s) -> auto& { return s.thrift.max_connections; },
-      1,
-      100'000));
+  table->push_back(IntegerKey(SKEP_FIELD(thrift.max_connections),
+                              "1024",
+                              "Maximum Thrift connections, each with a thread; further ones wait.",
+                              1,
+                              100'000));
+  table->push_back(SizeKey(SKEP_FIELD(thrift.max_message),
+                           "64MiB",
+                           "Largest Thrift request accepted.",
+                           64 << 10,
+                           1 << 30));
   table->push_back(SizeKey(
-      "thrift.max_message",
-      "64MiB",
-      "Largest Thrift request accepted.",
-      [](Settings& s) -> auto& { return s.thrift.max_message; },
-      64 << 10,
-      1 << 30));
-  table->push_back(SizeKey(
-      "thrift.max_copy",
+      SKEP_FIELD(thrift.max_copy),
       "10GiB",
       "Largest table on S3 that a rename copies to its new directory; each file counts as 1 MiB "
       "more.",
-      [](Settings& s) -> auto& { return s.thrift.max_copy; },
       0,
       int64_t{1} << 50));
   table->push_back(TextKey(
-      "thrift.keytab",
+      SKEP_FIELD(thrift.keytab),
       "",
       "The endpoint's Kerberos keys. If it is set, Thrift clients need Kerberos or a token.",
-      [](Settings& s) -> auto& { return s.thrift.keytab; },
       [](const std::string& path) { return path.empty() ? "" : CheckPath(path); }));
   table->push_back(ListKey(
-      "thrift.catalog_aliases",
+      SKEP_FIELD(thrift.catalog_aliases),
       {},
       "Other names for the one catalog, hive, such as spark. They all have the same tables.",
-      [](Settings& s) -> auto& { return s.thrift.catalog_aliases; },
       ReadCatalogAlias));
-  table->push_back(BooleanKey("thrift.serve_trino",
+  table->push_back(BooleanKey(SKEP_FIELD(thrift.serve_trino),
                               "true",
                               "Write transactional tables so that Trino reads them correctly; "
-                              "false: refuse Trino those tables.",
-                              [](Settings& s) -> auto& { return s.thrift.serve_trino; }));
-  table->push_back(ListKey(
-      "delegation.proxies",
-      {},
-      "Who may get delegation tokens for other users, each as PROXY:USER or PROXY:*.",
-      [](Settings& s) -> auto& { return s.delegation.proxies; },
-      ReadProxy));
+                              "false: refuse Trino those tables."));
+  table->push_back(
+      ListKey(SKEP_FIELD(delegation.proxies),
+              {},
+              "Who may get delegation tokens for other users, each as PROXY:USER or PROXY:*.",
+              ReadProxy));
   table->push_back(DurationKey(
-      "delegation.renew_interval",
+      SKEP_FIELD(delegation.renew_interval),
       "1d",
       "How long a delegation token is valid unless renewed. A login renews one that has a renewer.",
-      [](Settings& s) -> auto& { return s.delegation.renew_interval; },
       milliseconds(1000),
       365 * kDay));
+  table->push_back(DurationKey(SKEP_FIELD(delegation.max_lifetime),
+                               "7d",
+                               "How long renewals can keep it valid.",
+                               milliseconds(1000),
+                               365 * kDay));
+  table->push_back(
+      DurationKey(SKEP_FIELD(notifications.retention),
+                  "1d",
+                  "How long the Thrift endpoint's notification log keeps an event; 0s: no log.",
+                  milliseconds(0),
+                  365 * kDay));
+  table->push_back(
+      SizeKey(SKEP_FIELD(notifications.max_size),
+              "128MiB",
+              "Its limit in memory and in the store; beyond it, the oldest events go early.",
+              256 << 10,
+              int64_t{16} << 30));
+  table->push_back(TextKey(SKEP_FIELD(notifications.format),
+                           "json",
+                           "The form of its messages: json, as in Hive 3, or gzip, as in Hive 4.",
+                           OneOf({"json", "gzip"})));
   table->push_back(DurationKey(
-      "delegation.max_lifetime",
-      "7d",
-      "How long renewals can keep it valid.",
-      [](Settings& s) -> auto& { return s.delegation.max_lifetime; },
-      milliseconds(1000),
-      365 * kDay));
-  table->push_back(DurationKey(
-      "notifications.retention",
-      "1d",
-      "How long the Thrift endpoint's notification log keeps an event; 0s: no log.",
-      [](Settings& s) -> auto& { return s.notifications.retention; },
-      milliseconds(0),
-      365 * kDay));
-  table->push_back(SizeKey(
-      "notifications.max_size",
-      "128MiB",
-      "Its limit in memory and in the store; beyond it, the oldest events go early.",
-      [](Settings& s) -> auto& { return s.notifications.max_size; },
-      256 << 10,
-      int64_t{16} << 30));
-  table->push_back(TextKey(
-      "notifications.format",
-      "json",
-      "The form of its messages: json, as in Hive 3, or gzip, as in Hive 4.",
-      [](Settings& s) -> auto& { return s.notifications.format; },
-      OneOf({"json", "gzip"})));
-  table->push_back(DurationKey(
-      "discovery.interval",
+      SKEP_FIELD(discovery.interval),
       "5m",
       "How often tables with discover.partitions get new partitions and lose old ones; 0s: never.",
-      [](Settings& s) -> auto& { return s.discovery.interval; },
       milliseconds(0),
       kDay));
 }
 
 void AddSecurityKeys(std::vector<Setting>* table) {
   const auto file = [](const std::string& path) { return path.empty() ? "" : CheckPath(path); };
+  table->push_back(
+      TextKey(SKEP_FIELD(tls.cert_file),
+              "",
+              "The server's certificate chain, in PEM. If it is set, every TCP endpoint uses TLS.",
+              file));
   table->push_back(TextKey(
-      "tls.cert_file",
-      "",
-      "The server's certificate chain, in PEM. If it is set, every TCP endpoint uses TLS.",
-      [](Settings& s) -> auto& { return s.tls.cert_file; },
-      file));
+      SKEP_FIELD(tls.key_file), "", "Its private key, in PEM, without a passphrase.", file));
+  table->push_back(
+      TextKey(SKEP_FIELD(tls.client_ca_file),
+              "",
+              "The authorities that sign client certificates. Setting it turns on mutual TLS.",
+              file));
   table->push_back(TextKey(
-      "tls.key_file",
-      "",
-      "Its private key, in PEM, without a passphrase.",
-      [](Settings& s) -> auto& { return s.tls.key_file; },
-      file));
-  table->push_back(TextKey(
-      "tls.client_ca_file",
-      "",
-      "The authorities that sign client certificates. Setting it turns on mutual TLS.",
-      [](Settings& s) -> auto& { return s.tls.client_ca_file; },
-      file));
-  table->push_back(TextKey(
-      "tls.client_auth",
+      SKEP_FIELD(tls.client_auth),
       "require",
       "With mutual TLS: require a certificate, or make it optional so that a token is enough.",
-      [](Settings& s) -> auto& { return s.tls.client_auth; },
       OneOf({"require", "optional"})));
   table->push_back(BooleanKey(
-      "auth.enabled",
+      SKEP_FIELD(auth.enabled),
       "false",
-      "Authenticate clients and enforce roles. Otherwise anyone who can connect is an operator.",
-      [](Settings& s) -> auto& { return s.auth.enabled; }));
-  table->push_back(TextKey(
-      "auth.token_file",
-      "",
-      "The file that `skepctl token create` writes, normally /etc/skep/tokens.",
-      [](Settings& s) -> auto& { return s.auth.token_file; },
-      file));
+      "Authenticate clients and enforce roles. Otherwise anyone who can connect is an operator."));
+  table->push_back(
+      TextKey(SKEP_FIELD(auth.token_file),
+              "",
+              "The file that `skepctl token create` writes, normally /etc/skep/tokens.",
+              file));
   for (const auto& [name, members] : {std::pair("readers", &Settings::Auth::readers),
                                       std::pair("writers", &Settings::Auth::writers),
                                       std::pair("workers", &Settings::Auth::workers),
                                       std::pair("operators", &Settings::Auth::operators)}) {
     table->push_back(ListKey(
-        fmt::format("auth.{}", name),
+        {fmt::format("auth.{}", name),
+         [members = members](Settings& s) -> auto& { return s.auth.*members; }},
         {},
         fmt::format("The {}: Unix users, @groups and certificate names, or * for all of them.",
                     name),
-        [members = members](Settings& s) -> auto& { return s.auth.*members; },
         ReadMember));
   }
-  table->push_back(ListKey(
-      "auth.grants",
-      {},
-      "Roles on single databases, each as DATABASE:ROLE:MEMBER.",
-      [](Settings& s) -> auto& { return s.auth.grants; },
-      ReadGrant));
-  table->push_back(TextKey(
-      "audit.target",
-      "log",
-      "Where audit events go: log, off, or the path of a file of JSON lines.",
-      [](Settings& s) -> auto& { return s.audit.target; },
-      [](const std::string& text) {
-        const bool valid = text == "log" || text == "off" || CheckPath(text).empty();
-        return valid ? "" : "log, off or an absolute path";
-      }));
+  table->push_back(ListKey(SKEP_FIELD(auth.grants),
+                           {},
+                           "Roles on single databases, each as DATABASE:ROLE:MEMBER.",
+                           ReadGrant));
+  table->push_back(TextKey(SKEP_FIELD(audit.target),
+                           "log",
+                           "Where audit events go: log, off, or the path of a file of JSON lines.",
+                           [](const std::string& text) {
+                             const bool valid =
+                                 text == "log" || text == "off" || CheckPath(text).empty();
+                             return valid ? "" : "log, off or an absolute path";
+                           }));
 }
 
 }  // namespace skep::daemon
