@@ -128,6 +128,12 @@ absl::StatusOr<TableName> FromProto(const v1::TableName& from, std::string_view 
   return name;
 }
 
+absl::StatusOr<std::string> DatabaseFromProto(const std::string& from, std::string_view field) {
+  absl::StatusOr<std::string> name = MakeDatabaseName(from);
+  if (!name.ok()) return InField(name.status(), field);
+  return name;
+}
+
 absl::StatusOr<std::string> PartitionFromProto(const std::string& from, std::string_view field) {
   if (from.empty()) return std::string();
   if (static_cast<int64_t>(from.size()) > kMaxPartitionBytes) {

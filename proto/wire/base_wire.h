@@ -72,6 +72,8 @@ absl::StatusOr<std::chrono::milliseconds> FromProto(const google::protobuf::Dura
 void ToProto(const TableName& from, v1::TableName* to);
 // Lower-cased and checked; `field` is the path of the message.
 absl::StatusOr<TableName> FromProto(const v1::TableName& from, std::string_view field);
+// The same for the name of a database.
+absl::StatusOr<std::string> DatabaseFromProto(const std::string& from, std::string_view field);
 // In canonical form; empty stays empty.
 absl::StatusOr<std::string> PartitionFromProto(const std::string& from, std::string_view field);
 

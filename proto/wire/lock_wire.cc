@@ -19,10 +19,8 @@ absl::StatusOr<LockResource> FromProto(const v1::LockResource& from, std::string
   LockResource resource;
   if (from.table().empty()) {
     if (!from.partition().empty()) return BadField(field, "a partition without its table");
-    absl::StatusOr<std::string> database = MakeDatabaseName(from.database());
-    if (!database.ok())
-      return BadField(fmt::format("{}.database", field), MessageOf(database.status()));
-    resource.database = *std::move(database);
+    SKEP_ASSIGN_OR_RETURN(resource.database,
+                          DatabaseFromProto(from.database(), fmt::format("{}.database", field)));
     return resource;
   }
   absl::StatusOr<TableName> name = MakeTableName(from.database(), from.table());

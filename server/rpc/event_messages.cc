@@ -195,11 +195,10 @@ absl::StatusOr<EventFilter> EventFilter::FromProto(const v1::WatchEventsRequest&
     filter.tables_.insert(std::move(name));
   }
   for (int i = 0; i < request.databases_size(); ++i) {
-    absl::StatusOr<std::string> name = MakeDatabaseName(request.databases(i));
-    if (!name.ok()) {
-      return wire::BadField(wire::FieldOf("databases", i), MessageOf(name.status()));
-    }
-    filter.databases_.insert(*std::move(name));
+    SKEP_ASSIGN_OR_RETURN(
+        std::string name,
+        wire::DatabaseFromProto(request.databases(i), wire::FieldOf("databases", i)));
+    filter.databases_.insert(std::move(name));
   }
   return filter;
 }

@@ -89,9 +89,7 @@ absl::Status List(const v1::ListTablesRequest& request,
                   v1::ListTablesResponse* response) {
   std::string database;
   if (!request.database().empty()) {
-    absl::StatusOr<std::string> name = MakeDatabaseName(request.database());
-    if (!name.ok()) return wire::BadField("database", MessageOf(name.status()));
-    database = *std::move(name);
+    SKEP_ASSIGN_OR_RETURN(database, wire::DatabaseFromProto(request.database(), "database"));
   }
   SKEP_ASSIGN_OR_RETURN(const int64_t page, wire::PageSizeFromProto(request.page_size()));
   SKEP_ASSIGN_OR_RETURN(const std::string after,

@@ -34,10 +34,8 @@ absl::StatusOr<ViewDefinition> ReadNewView(const v1::CreateTableRequest& from) {
   // A materialized view's query is also served as a property.
   const int64_t limit = view.materialized ? kMaxPropertyValueBytes : kMaxViewBytes;
   SKEP_RETURN_IF_ERROR(CheckCount("view.query", std::ssize(view.query), 1, limit));
-  absl::StatusOr<std::string> database =
-      MakeDatabaseName(view.database.empty() ? from.name().database() : view.database);
-  if (!database.ok()) return BadField("view.database", MessageOf(database.status()));
-  view.database = *std::move(database);
+  if (view.database.empty()) view.database = from.name().database();
+  SKEP_ASSIGN_OR_RETURN(view.database, DatabaseFromProto(view.database, "view.database"));
   if (from.external()) return BadField("external", "a view cannot be external");
   if (!view.materialized &&
       (!from.location().empty() || from.has_bucketing() || !from.partition_columns().empty() ||

@@ -19,12 +19,6 @@
 namespace skep::rpc {
 namespace {
 
-absl::StatusOr<std::string> ReadDatabaseName(const std::string& text) {
-  absl::StatusOr<std::string> name = MakeDatabaseName(text);
-  if (!name.ok()) return wire::BadField("name", MessageOf(name.status()));
-  return name;
-}
-
 absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatabaseRequest& from) {
   SKEP_RETURN_IF_ERROR(
       wire::CheckCount("comment", std::ssize(from.comment()), 0, wire::kMaxCommentBytes));
@@ -55,7 +49,7 @@ absl::Status CreateDatabase(const Dependencies& d,
                             const v1::CreateDatabaseRequest& request,
                             Context& context,
                             v1::CreateDatabaseResponse* response) {
-  SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
+  SKEP_ASSIGN_OR_RETURN(const std::string name, wire::DatabaseFromProto(request.name(), "name"));
   SKEP_ASSIGN_OR_RETURN(const DatabaseRow row, ReadDatabase(name, request));
   SKEP_RETURN_IF_ERROR(CheckLocation(d, context, row.location));
   SKEP_ASSIGN_OR_RETURN(const Attachments attachments,
@@ -68,7 +62,7 @@ absl::Status UpdateDatabase(const Dependencies& d,
                             const v1::UpdateDatabaseRequest& request,
                             Context& context,
                             v1::UpdateDatabaseResponse* /*response*/) {
-  SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
+  SKEP_ASSIGN_OR_RETURN(const std::string name, wire::DatabaseFromProto(request.name(), "name"));
   std::optional<DatabaseRow> row = context.state.catalog().FindDatabase(name);
   if (!row)
     return MakeError(
@@ -87,7 +81,7 @@ absl::Status UpdateDatabase(const Dependencies& d,
 absl::Status DropDatabase(const v1::DropDatabaseRequest& request,
                           Context& context,
                           v1::DropDatabaseResponse* response) {
-  SKEP_ASSIGN_OR_RETURN(const std::string name, ReadDatabaseName(request.name()));
+  SKEP_ASSIGN_OR_RETURN(const std::string name, wire::DatabaseFromProto(request.name(), "name"));
   SKEP_ASSIGN_OR_RETURN(const bool dropped,
                         context.state.catalog().DropDatabase(name, context.unit));
   response->set_dropped(dropped);
