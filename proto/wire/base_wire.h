@@ -69,6 +69,16 @@ void ToProto(std::chrono::milliseconds from, google::protobuf::Duration* to);
 absl::StatusOr<std::chrono::milliseconds> FromProto(const google::protobuf::Duration& from,
                                                     std::string_view field);
 
+// Appends pairs of a first and a last id to a repeated field of IdRange.
+template <class Ranges, class ProtoRanges>
+void AddRanges(const Ranges& from, ProtoRanges* to) {
+  for (const auto& [first, last] : from) {
+    auto* const range = to->Add();
+    range->set_first(first);
+    range->set_last(last);
+  }
+}
+
 void ToProto(const TableName& from, v1::TableName* to);
 // Lower-cased and checked; `field` is the path of the message.
 absl::StatusOr<TableName> FromProto(const v1::TableName& from, std::string_view field);

@@ -36,11 +36,7 @@ void ToProto(const TableVersion& from, v1::TableVersion* to) {
   to->set_definition(from.definition);
   to->set_snapshot_seq(from.snapshot.value());
   to->set_high_watermark(from.high);
-  for (const auto& [first, last] : from.open) {
-    v1::IdRange* range = to->add_open();
-    range->set_first(first);
-    range->set_last(last);
-  }
+  AddRanges(from.open, to->mutable_open());
   to->mutable_own()->Add(from.own.begin(), from.own.end());
 }
 

@@ -49,11 +49,7 @@ void ToProto(const FileRecord& from, v1::FileRecord* to) {
   for (v1::DataFile& file : *to->mutable_files()) {
     file.set_damaged(from.damaged.contains(file.path()));
   }
-  for (const auto& [first, last] : from.unrecorded.intervals()) {
-    v1::IdRange* range = to->add_unrecorded();
-    range->set_first(first);
-    range->set_last(last);
-  }
+  AddRanges(from.unrecorded.intervals(), to->mutable_unrecorded());
 }
 
 absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {

@@ -13,11 +13,7 @@ void ToProto(const CommittedVersion& from, v1::Version* to) {
   to->set_user(WireText(from.user));
   to->set_operation(static_cast<v1::Version::Operation>(from.op));
   SetRowCounts(from.rows, to);
-  for (const auto& [first, last] : from.write_ids.intervals()) {
-    v1::IdRange* const range = to->add_write_ids();
-    range->set_first(first);
-    range->set_last(last);
-  }
+  AddRanges(from.write_ids.intervals(), to->mutable_write_ids());
   to->set_high_watermark(from.high);
 }
 

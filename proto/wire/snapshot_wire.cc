@@ -9,15 +9,6 @@ namespace skep::wire {
 namespace {
 
 template <class Range>
-void WriteRanges(const IdSet& ids, google::protobuf::RepeatedPtrField<Range>* to) {
-  for (const auto& [first, last] : ids.intervals()) {
-    Range* range = to->Add();
-    range->set_first(first);
-    range->set_last(last);
-  }
-}
-
-template <class Range>
 absl::StatusOr<IdSet> ReadRanges(const google::protobuf::RepeatedPtrField<Range>& from,
                                  int64_t high) {
   IdSet ids;
@@ -74,7 +65,7 @@ template <class Message>
 void WriteIds(const ValidIds& from, Message* to) {
   to->set_high_watermark(from.high);
   to->mutable_open()->Add(from.open.begin(), from.open.end());
-  WriteRanges(from.aborted, to->mutable_aborted());
+  AddRanges(from.aborted.intervals(), to->mutable_aborted());
 }
 
 }  // namespace
@@ -87,7 +78,7 @@ void ToProto(const ValidIdsChange& from, CommitSeq since, v1::ValidIdsChange* to
   to->set_since_version(since.value());
   to->mutable_opened()->Add(from.opened.begin(), from.opened.end());
   to->mutable_closed()->Add(from.closed.begin(), from.closed.end());
-  WriteRanges(from.aborted, to->mutable_aborted());
+  AddRanges(from.aborted.intervals(), to->mutable_aborted());
 }
 
 absl::StatusOr<ValidIdsChange> FromProto(const v1::ValidIdsChange& from, int64_t high) {

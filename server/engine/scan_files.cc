@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "proto/wire/base_wire.h"
 #include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -136,11 +137,7 @@ absl::Status ScanFileDescriber::DescribeFile(const table::SourceFile& file,
     IdSet hidden;
     hidden.AddRange(file.dir->min_write_id, file.dir->max_write_id);
     hidden = hidden.Without(valid);
-    for (const auto& [first, last] : hidden.intervals()) {
-      v1::IdRange* const range = to.add_hidden_write_ids();
-      range->set_first(first);
-      range->set_last(last);
-    }
+    wire::AddRanges(hidden.intervals(), to.mutable_hidden_write_ids());
   }
   return DescribeEvents(fs_, file, to);
 }

@@ -76,11 +76,7 @@ void ToProto(const state::TableChanges& from, v1::GetTableChangesResponse* to) {
     v1::TableChange* const c = to->add_changes();
     c->set_table_id(change.table.value());
     c->set_kind(ToProto(change.kind));
-    for (const auto& [first, last] : change.now_visible) {
-      v1::IdRange* const range = c->add_now_visible();
-      range->set_first(first);
-      range->set_last(last);
-    }
+    AddRanges(change.now_visible, c->mutable_now_visible());
     c->set_compacted(change.compacted);
     c->set_reason(change.reason);
   }
