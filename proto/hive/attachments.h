@@ -2,6 +2,7 @@
 
 // Thrift structures as the values of attachments (storage/model/catalog.h).
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ inline constexpr char kFieldsKey[] = "hive.fields";
 inline constexpr char kDescriptorPrefix[] = "hive.descriptor.";
 // Of a database, followed by the name: a Function.
 inline constexpr char kFunctionPrefix[] = "hive.function.";
+
+inline std::string DescriptorKey(int64_t number) {
+  return kDescriptorPrefix + std::to_string(number);
+}
 
 // A ColumnStatisticsObj. With no column, the prefix of all those of the engine.
 std::string StatisticsKey(const std::string& engine, const std::string& column);

@@ -15,8 +15,6 @@
 namespace skep::hive {
 namespace {
 
-std::string DescriptorKey(int64_t number) { return kDescriptorPrefix + std::to_string(number); }
-
 FileFormat FormatOf(const StorageDescriptor& sd) {
   return sd.storedAsSubDirectories ? FileFormat::kOther
                                    : FormatOfClasses(sd.inputFormat, sd.serdeInfo.serializationLib);

@@ -75,7 +75,7 @@ struct StartSignal final : apache::thrift::server::TServerEventHandler {
 std::string DescriptorNamedBy(std::string_view partition_fields) {
   const auto fields = hive::Decode<hive::PartitionFields>(partition_fields);
   if (!fields.ok() || !fields->__isset.descriptor) return "";
-  return hive::kDescriptorPrefix + std::to_string(fields->descriptor);
+  return hive::DescriptorKey(fields->descriptor);
 }
 
 ThriftServer::ThriftServer(Options options, Environment environment, Backend& backend)
