@@ -93,8 +93,13 @@ ColumnReaderOr ColumnReader::Make(StripeSource& source, const PlanNode& node) {
     case TypeKind::kList:
     case TypeKind::kMap:
     case TypeKind::kStruct:
-    case TypeKind::kUnion:
-      return MakeNestedReader(source, node);
+    case TypeKind::kUnion: {
+      SKEP_ASSIGN_OR_RETURN(auto reader, MakeNestedReader(source, node));
+      for (const PlanNode& child : node.children) {
+        SKEP_ASSIGN_OR_RETURN(reader->children_.emplace_back(), Make(source, child));
+      }
+      return reader;
+    }
     default:
       return MakeNumberReader(source, node);
   }

@@ -86,7 +86,7 @@ class ColumnReader {
   void Save();
   absl::Status Restore();
 
-  virtual std::span<const std::unique_ptr<ColumnReader>> children() const { return {}; }
+  std::span<const std::unique_ptr<ColumnReader>> children() const { return children_; }
 
  protected:
   ColumnReader(StripeSource& source, const PlanNode& node);
@@ -133,9 +133,10 @@ class ColumnReader {
                            TrackedStream<ByteDecoder>,
                            TrackedStream<BitDecoder>>>
       streams_;
+  std::vector<std::unique_ptr<ColumnReader>> children_;
 };
 
-// The readers of each kind of column; ColumnReader::Make chooses.
+// The readers of each kind of column; ColumnReader::Make chooses, and adds the children.
 using ColumnReaderOr = absl::StatusOr<std::unique_ptr<ColumnReader>>;
 ColumnReaderOr MakeNumberReader(StripeSource& source, const PlanNode& node);
 ColumnReaderOr MakeTextReader(StripeSource& source, const PlanNode& node);

@@ -16,49 +16,31 @@ namespace skep::orc {
 
 namespace {
 
-using Children = std::vector<std::unique_ptr<ColumnReader>>;
-
-absl::StatusOr<Children> ChildrenOf(StripeSource& source, const PlanNode& node) {
-  Children children;
-  for (const PlanNode& child : node.children) {
-    SKEP_ASSIGN_OR_RETURN(std::unique_ptr<ColumnReader> reader, ColumnReader::Make(source, child));
-    children.push_back(std::move(reader));
-  }
-  return children;
-}
-
 class StructReader final : public ColumnReader {
  public:
-  StructReader(StripeSource& source, const PlanNode& node, Children children)
-      : ColumnReader(source, node), children_(std::move(children)) {}
+  StructReader(StripeSource& source, const PlanNode& node) : ColumnReader(source, node) {}
 
  protected:
   // A field has places for the structs that are there, so its nulls include those of the struct.
   absl::StatusOr<Data> ReadValues(const Slots& slots) override {
     std::vector<Data> fields;
-    for (const auto& child : children_) {
+    for (const auto& child : children()) {
       SKEP_ASSIGN_OR_RETURN(Data field, child->Read(slots));
       fields.push_back(std::move(field));
     }
     return Array(slots, {}, std::move(fields));
   }
   absl::Status SkipValues(uint64_t count) override {
-    for (const auto& child : children_) SKEP_RETURN_IF_ERROR(child->Skip(count));
+    for (const auto& child : children()) SKEP_RETURN_IF_ERROR(child->Skip(count));
     return absl::OkStatus();
   }
-  std::span<const std::unique_ptr<ColumnReader>> children() const override { return children_; }
-
- private:
-  const Children children_;
 };
 
 // Lists and maps: lengths, and the elements of all of them one after another.
 class ListReader final : public ColumnReader {
  public:
-  ListReader(StripeSource& source, const PlanNode& node, Children children)
-      : ColumnReader(source, node),
-        values_(OpenInts(StreamKind::kLength, Signedness::kUnsigned)),
-        children_(std::move(children)) {
+  ListReader(StripeSource& source, const PlanNode& node)
+      : ColumnReader(source, node), values_(OpenInts(StreamKind::kLength, Signedness::kUnsigned)) {
     Track(&values_);
   }
 
@@ -74,7 +56,7 @@ class ListReader final : public ColumnReader {
     SKEP_ASSIGN_OR_RETURN(auto offsets, Offsets(slots, scratch_.data()));
     const Slots elements = Slots::All(static_cast<int64_t>(total));
     std::vector<Data> values;
-    for (const auto& child : children_) {
+    for (const auto& child : children()) {
       SKEP_ASSIGN_OR_RETURN(Data value, child->Read(elements));
       values.push_back(std::move(value));
     }
@@ -99,12 +81,11 @@ class ListReader final : public ColumnReader {
       const auto piece = static_cast<int64_t>(std::min(count, kPiece));
       SKEP_RETURN_IF_ERROR(values_.Next(scratch_.data(), static_cast<size_t>(piece)));
       SKEP_ASSIGN_OR_RETURN(const uint64_t total, Sum(piece));
-      for (const auto& child : children_) SKEP_RETURN_IF_ERROR(child->Skip(total));
+      for (const auto& child : children()) SKEP_RETURN_IF_ERROR(child->Skip(total));
       count -= static_cast<uint64_t>(piece);
     }
     return absl::OkStatus();
   }
-  std::span<const std::unique_ptr<ColumnReader>> children() const override { return children_; }
 
  private:
   static constexpr uint64_t kMostElements = std::numeric_limits<int32_t>::max() - 1;
@@ -122,17 +103,14 @@ class ListReader final : public ColumnReader {
   }
 
   IntDecoder values_;
-  const Children children_;
   std::vector<int64_t> scratch_;
 };
 
 // struct<tag, f0, f1, …>: a member has places where its tag is.
 class UnionReader final : public ColumnReader {
  public:
-  UnionReader(StripeSource& source, const PlanNode& node, Children children)
-      : ColumnReader(source, node),
-        values_(source.Open(node, StreamKind::kData)),
-        children_(std::move(children)) {
+  UnionReader(StripeSource& source, const PlanNode& node)
+      : ColumnReader(source, node), values_(source.Open(node, StreamKind::kData)) {
     Track(&values_);
   }
 
@@ -146,9 +124,9 @@ class UnionReader final : public ColumnReader {
     std::vector<Data> fields;
     fields.push_back(arrow::ArrayData::Make(
         type()->field(0)->type(), slots.length, {nullptr, std::move(buffer)}, 0));
-    for (size_t k = 0; k < children_.size(); ++k) {
+    for (size_t k = 0; k < children().size(); ++k) {
       SKEP_ASSIGN_OR_RETURN(const Slots member, Member(slots, tags, static_cast<uint8_t>(k)));
-      SKEP_ASSIGN_OR_RETURN(Data field, children_[k]->Read(member));
+      SKEP_ASSIGN_OR_RETURN(Data field, children()[k]->Read(member));
       fields.push_back(std::move(field));
     }
     return Array(slots, {}, std::move(fields));
@@ -156,7 +134,7 @@ class UnionReader final : public ColumnReader {
 
   absl::Status SkipValues(uint64_t count) override {
     std::vector<uint8_t> tags(static_cast<size_t>(std::min<uint64_t>(count, 4096)));
-    std::vector<uint64_t> of_child(children_.size());
+    std::vector<uint64_t> of_child(children().size());
     while (count > 0) {
       const auto piece = static_cast<size_t>(std::min<uint64_t>(count, tags.size()));
       SKEP_RETURN_IF_ERROR(values_.Next(tags.data(), piece));
@@ -164,17 +142,16 @@ class UnionReader final : public ColumnReader {
       for (size_t i = 0; i < piece; ++i) ++of_child[tags[i]];
       count -= piece;
     }
-    for (size_t k = 0; k < children_.size(); ++k) {
-      SKEP_RETURN_IF_ERROR(children_[k]->Skip(of_child[k]));
+    for (size_t k = 0; k < children().size(); ++k) {
+      SKEP_RETURN_IF_ERROR(children()[k]->Skip(of_child[k]));
     }
     return absl::OkStatus();
   }
-  std::span<const std::unique_ptr<ColumnReader>> children() const override { return children_; }
 
  private:
   absl::Status CheckTags(const uint8_t* tags, int64_t count) const {
     const auto unknown =
-        std::find_if(tags, tags + count, [&](uint8_t tag) { return tag >= children_.size(); });
+        std::find_if(tags, tags + count, [&](uint8_t tag) { return tag >= children().size(); });
     return unknown == tags + count ? absl::OkStatus()
                                    : values_.stream().Bad("a union with an unknown tag");
   }
@@ -194,20 +171,18 @@ class UnionReader final : public ColumnReader {
   }
 
   ByteDecoder values_;
-  const Children children_;
 };
 
 }  // namespace
 
 ColumnReaderOr MakeNestedReader(StripeSource& source, const PlanNode& node) {
-  SKEP_ASSIGN_OR_RETURN(Children children, ChildrenOf(source, node));
   if (node.type.kind == TypeKind::kStruct) {
-    return std::unique_ptr<ColumnReader>(new StructReader(source, node, std::move(children)));
+    return std::unique_ptr<ColumnReader>(new StructReader(source, node));
   }
   if (node.type.kind == TypeKind::kUnion) {
-    return std::unique_ptr<ColumnReader>(new UnionReader(source, node, std::move(children)));
+    return std::unique_ptr<ColumnReader>(new UnionReader(source, node));
   }
-  return std::unique_ptr<ColumnReader>(new ListReader(source, node, std::move(children)));
+  return std::unique_ptr<ColumnReader>(new ListReader(source, node));
 }
 
 }  // namespace skep::orc
