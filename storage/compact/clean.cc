@@ -18,12 +18,10 @@ namespace skep::compact {
 
 namespace {
 
-bool IsAbsent(const absl::Status& status) { return status.code() == absl::StatusCode::kNotFound; }
-
 absl::StatusOr<acid::Listing> ListMounted(fs::FileSystem& fs, const CleanRequest& request) {
   absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, request.directory);
   const bool emptied = listing.ok() && request.expect_output && listing->dirs.empty();
-  if (!emptied && !IsAbsent(listing.status())) return listing;
+  if (!emptied && !absl::IsNotFound(listing.status())) return listing;
   return table::MalformedError(request.directory,
                                "is missing or has lost its data, so it was not cleaned; check that "
                                "the warehouse is mounted, or drop the table if it was removed");
@@ -79,9 +77,8 @@ absl::Status Remove(fs::FileSystem& fs,
                     const std::string& directory,
                     const acid::Removal& removal) {
   const std::string path = fs::JoinPath(directory, removal.name);
-  const absl::Status status =
-      removal.kind == acid::RemovalKind::kFile ? fs.RemoveFile(path) : fs.RemoveTree(path);
-  return IsAbsent(status) ? absl::OkStatus() : status;
+  return fs::IgnoreNotFound(removal.kind == acid::RemovalKind::kFile ? fs.RemoveFile(path)
+                                                                     : fs.RemoveTree(path));
 }
 
 // Removes `removals` durably and adds the outcome of each to `report`.
@@ -100,7 +97,7 @@ absl::Status RemoveRound(fs::FileSystem& fs,
       status =
           request.trash_time ? MoveToTrash(fs, dir, removal.name, batch) : Remove(fs, dir, removal);
     }
-    if (status.ok() || IsAbsent(status)) {
+    if (status.ok() || absl::IsNotFound(status)) {
       report->removed.push_back(removal);
     } else {
       report->failed.push_back({.removal = removal, .status = status});
@@ -146,7 +143,7 @@ absl::StatusOr<SweepReport> SweepTemporary(fs::FileSystem& fs,
                                            std::span<const TxnId> ended) {
   SweepReport report;
   const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(directory);
-  if (IsAbsent(entries.status())) return report;
+  if (absl::IsNotFound(entries.status())) return report;
   if (!entries.ok()) return entries.status();
   for (const fs::DirEntry& entry : *entries) {
     const std::optional<TxnId> txn = acid::ParseCompactorTempDirName(entry.name);

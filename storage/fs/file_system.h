@@ -131,4 +131,8 @@ absl::StatusOr<std::string> NormalizePath(std::string_view path);
 // By text, component-wise; root itself counts. Both normalised or canonical.
 bool IsInside(std::string_view root, std::string_view path);
 
+inline absl::Status IgnoreNotFound(const absl::Status& status) {
+  return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
+
 }  // namespace skep::fs

@@ -64,10 +64,6 @@ absl::StatusOr<PathAt> LocateEntry(Confinement* confinement,
   return PathAt(std::move(parent), BaseName(path), path);
 }
 
-absl::Status IgnoreNotFound(const absl::Status& status) {
-  return absl::IsNotFound(status) ? absl::OkStatus() : status;
-}
-
 struct FreeDeleter {
   void operator()(char* text) const { ::free(text); }  // realpath(3) allocates with malloc
 };

@@ -84,24 +84,24 @@ class S3 final : public RemoteFileSystem {
   absl::Status RemoveFile(const std::string& path) override {
     const Operation operation{"remove", path, Access::kWrite};
     const absl::Status found = HeadS3Object(*client_, operation).status();
-    return OkIfAbsent(found.ok() ? DeleteKey(operation, S3Key(path)) : found);
+    return IgnoreNotFound(found.ok() ? DeleteKey(operation, S3Key(path)) : found);
   }
 
   absl::Status RemoveTree(const std::string& path) override {
     const absl::StatusOr<FileInfo> found = Find({"remove", path, Access::kWrite});
-    return OkIfAbsent(found.ok() ? Remove(*found, path) : found.status());
+    return IgnoreNotFound(found.ok() ? Remove(*found, path) : found.status());
   }
 
   // Deletes only the marker, so what is added after the listing stays.
   absl::Status RemoveEmptyDirectory(const std::string& dir) override {
     const Operation operation{"remove", dir, Access::kWrite};
     const auto children = ListChildren(operation);
-    if (!children.ok()) return OkIfAbsent(children.status());
+    if (!children.ok()) return IgnoreNotFound(children.status());
     if (!children->empty()) {
       return RemoteError(Failure::kNotEmpty, operation, "the directory is not empty");
     }
     if (IsBucket(dir)) return RemoteError(Failure::kOther, operation, "it is a bucket");
-    return OkIfAbsent(DeleteKey(operation, PrefixOf(dir)));
+    return IgnoreNotFound(DeleteKey(operation, PrefixOf(dir)));
   }
 
  private:
@@ -115,10 +115,6 @@ class S3 final : public RemoteFileSystem {
   // Also the key of the directory's marker.
   static std::string PrefixOf(const std::string& dir) {
     return IsBucket(dir) ? "" : S3Key(dir) + "/";
-  }
-
-  static absl::Status OkIfAbsent(const absl::Status& status) {
-    return absl::IsNotFound(status) ? absl::OkStatus() : status;
   }
 
   // NOT_FOUND if nothing is below the path, not even a marker.

@@ -155,7 +155,7 @@ class WebHdfs final : public RemoteFileSystem {
   absl::Status CheckAbsent(const Operation& operation) {
     const absl::Status found = GetStatus(operation).status();
     if (found.ok()) return RemoteError(Failure::kExists, operation, "it already exists");
-    return absl::IsNotFound(found) ? absl::OkStatus() : found;
+    return IgnoreNotFound(found);
   }
 
   // Returns the directory's mode.
@@ -178,9 +178,8 @@ class WebHdfs final : public RemoteFileSystem {
   absl::Status Delete(const std::string& path, bool recursive) {
     const Operation operation{"remove", path, Access::kWrite};
     const std::string query = fmt::format("op=DELETE&recursive={}", recursive);
-    const absl::Status status =
-        client_.Call({.operation = operation, .method = "DELETE", .query = query}).status();
-    return absl::IsNotFound(status) ? absl::OkStatus() : status;
+    return IgnoreNotFound(
+        client_.Call({.operation = operation, .method = "DELETE", .query = query}).status());
   }
 
   WebHdfsClient client_;

@@ -63,7 +63,7 @@ PartitionWriter::~PartitionWriter() {
 absl::Status PartitionWriter::CheckNotOverwritten() {
   const std::string base = fs::JoinPath(directory_, acid::BaseDirName(target_.write_id));
   const absl::Status there = fs_.Stat(base).status();
-  if (!there.ok()) return absl::IsNotFound(there) ? absl::OkStatus() : there;
+  if (!there.ok()) return fs::IgnoreNotFound(there);
   return MakeError(ErrorReason::kOperationNotAllowed,
                    fmt::format("this transaction has overwritten {}, which would hide any further "
                                "write; commit it and use another",
