@@ -1,6 +1,5 @@
 // What the properties of a table say about reading and writing its files.
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,11 +16,10 @@ namespace skep::orc {
 namespace {
 
 // `name` was checked.
-void Set(const Properties& properties,
-         std::string_view name,
-         const std::function<void(int64_t)>& take) {
+template <class Number>
+void SetNumber(const Properties& properties, std::string_view name, Number* option) {
   const std::string text = PropertyIgnoreCase(properties, name);
-  if (const std::optional<int64_t> value = ParseInt64(TrimBlanks(text))) take(*value);
+  if (const auto value = ParseInt64(TrimBlanks(text))) *option = static_cast<Number>(*value);
 }
 
 void SetBloomFilters(const Properties& properties, WriterOptions* options) {
@@ -69,15 +67,9 @@ absl::StatusOr<WriterOptions> WriterOptionsOf(const Properties& properties) {
       !word.empty() && !AsciiEqualsIgnoreCase(word, "lzo")) {
     SKEP_ASSIGN_OR_RETURN(options.compression, ParseCompression(word));
   }
-  Set(properties, "orc.stripe.size", [&](int64_t v) {
-    options.stripe_size = static_cast<uint64_t>(v);
-  });
-  Set(properties, "orc.compress.size", [&](int64_t v) {
-    options.block_size = static_cast<uint64_t>(v);
-  });
-  Set(properties, "orc.row.index.stride", [&](int64_t v) {
-    options.row_index_stride = static_cast<uint32_t>(v);
-  });
+  SetNumber(properties, "orc.stripe.size", &options.stripe_size);
+  SetNumber(properties, "orc.compress.size", &options.block_size);
+  SetNumber(properties, "orc.row.index.stride", &options.row_index_stride);
   SetBloomFilters(properties, &options);
   return options;
 }
