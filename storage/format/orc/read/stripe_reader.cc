@@ -83,9 +83,7 @@ size_t StripeReader::groups() const {
 
 const ColumnStatistics* StripeReader::StatisticsOfGroup(uint32_t column, size_t group) {
   if (indexes_missing_.contains(column)) return nullptr;
-  PlanNode node;
-  node.column = column;
-  if (!ReadIndexes(*source_, node, false, groups(), &indexes_)) {
+  if (!ReadIndexes(*source_, {.column = column}, false, groups(), &indexes_)) {
     indexes_missing_.insert(column);
     return nullptr;
   }
@@ -99,11 +97,7 @@ bool StripeReader::GroupMayHold(uint32_t column,
                                 const format::Literal& literal) {
   if (!BloomFilterCounts(*source_, column, type, bounded)) return true;
   const auto [at, is_new] = filters_.try_emplace(column);
-  if (is_new) {
-    PlanNode node;
-    node.column = column;
-    at->second = ReadBloomFilters(*source_, node, groups());
-  }
+  if (is_new) at->second = ReadBloomFilters(*source_, {.column = column}, groups());
   return at->second.empty() || MayHold(at->second[group], literal, type, source_->calendar());
 }
 

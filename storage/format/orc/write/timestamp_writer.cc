@@ -33,10 +33,7 @@ class TimestampWriter final
       : TwoStreamWriter(context, column, Signedness::kSigned, context.packing) {
     EnableBloom();
   }
-  proto::ColumnEncoding Encoding() const override {
-    proto::ColumnEncoding encoding = Direct(EncodingKind::kDirectV2);
-    return encoding;
-  }
+  proto::ColumnEncoding Encoding() const override { return Direct(EncodingKind::kDirectV2); }
   std::unique_ptr<ValueCutter> NewCutter(const StoredColumn& column) override {
     return CutTimestamps(column, &data_, &secondary_, [this](WallTime time) { Note(time); });
   }
