@@ -7,7 +7,6 @@
 #include "server/daemon/config/command_line.h"
 #include "server/daemon/config/config.h"
 #include "server/daemon/config/config_check.h"
-#include "server/daemon/exit_codes.h"
 #include "server/daemon/logging.h"
 #include "server/daemon/process/metastore_process.h"
 #include "server/daemon/process/server_process.h"

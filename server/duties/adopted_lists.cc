@@ -1,7 +1,6 @@
 #include "server/duties/adopted_lists.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 

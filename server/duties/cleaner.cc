@@ -1,6 +1,5 @@
 #include "server/duties/cleaner.h"
 
-#include <algorithm>
 #include <vector>
 
 #include <fmt/format.h>

@@ -5,7 +5,6 @@
 #include <deque>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "server/duties/duty.h"
 #include "server/state/catalog/catalog.h"

@@ -1,8 +1,6 @@
 #include "server/duties/directory_roles.h"
 
 #include <algorithm>
-#include <map>
-#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>

@@ -7,7 +7,6 @@
 #include "server/state/files/files.h"
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
-#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
 namespace skep::duties {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "proto/wire/base_wire.h"
-#include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/stored_time.h"

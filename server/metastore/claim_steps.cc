@@ -6,7 +6,6 @@
 
 #include <absl/time/time.h>
 
-#include "server/duties/table_facts.h"
 #include "server/metastore/requests.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"

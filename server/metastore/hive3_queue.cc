@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include "server/duties/claim_watch.h"
-#include "server/duties/table_facts.h"
 #include "server/metastore/requests.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "server/duties/claim_watch.h"
-#include "server/duties/table_facts.h"
 #include "server/metastore/recovery.h"
 #include "server/metastore/requests.h"
 #include "storage/base/log.h"

@@ -1,8 +1,5 @@
 #include "server/monitor/activity.h"
 
-#include <string>
-#include <vector>
-
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 

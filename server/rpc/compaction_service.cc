@@ -6,7 +6,6 @@
 #include "proto/wire/page_token.h"
 #include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/services.h"
-#include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"

@@ -10,7 +10,6 @@
 #include "server/rpc/unary.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 #include "proto/skep/v1/transaction_service.pb.h"
 

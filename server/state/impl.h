@@ -8,9 +8,7 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "server/state/catalog/attachment_map.h"

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <string_view>
-#include <vector>
 
 #include <fmt/format.h>
 #include <thrift/TApplicationException.h>

@@ -2,7 +2,6 @@
 // trash.
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "server/state/catalog/registry.h"

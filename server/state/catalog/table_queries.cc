@@ -1,6 +1,5 @@
 // Questions about tables, as of a transaction's snapshot where one is given.
 
-#include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>

@@ -1,6 +1,5 @@
 // Cleaning: what a compaction replaced goes when nobody can read it any more.
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/model/errors.h"
 #include "storage/model/history/encoding.h"

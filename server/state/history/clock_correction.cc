@@ -2,7 +2,6 @@
 // time, until the clock reaches it again.
 
 #include <chrono>
-#include <string>
 
 #include <fmt/format.h>
 

@@ -16,7 +16,6 @@
 #include "storage/model/file_ownership.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/replica_source.h"
-#include "storage/model/stream_positions.h"
 
 namespace skep::state {
 namespace {

@@ -1,6 +1,5 @@
 #include "server/state/notifications/notification_log.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 

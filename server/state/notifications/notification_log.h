@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <string>
 #include <vector>
 
 #include <absl/status/statusor.h>

@@ -1,6 +1,5 @@
 // Replicas: read-only tables that take over their source's definition, write ids and files.
 
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>

@@ -9,7 +9,6 @@
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
-#include "storage/base/status_macros.h"
 
 namespace skep::state {
 

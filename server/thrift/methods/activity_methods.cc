@@ -1,6 +1,5 @@
 #include "server/thrift/methods/activity_methods.h"
 
-#include <algorithm>
 #include <array>
 #include <set>
 

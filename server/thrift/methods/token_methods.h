@@ -1,7 +1,5 @@
 #pragma once
 
-#include <functional>
-
 #include "proto/hive/MetastoreService.h"
 #include "server/state/hive/delegation_tokens.h"
 #include "server/thrift/caller.h"
