@@ -119,8 +119,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   checker_ = std::make_unique<duties::TableChecker>(
       duties::TableChecker::Options(), *port_, ExecutorFor("checker", threads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
-  server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this),
-                                             [](const absl::Status&) {}));
+  server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this)));
   return kExitOk;
 }
 
@@ -141,15 +140,13 @@ void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& un
 }
 
 void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
-  server_->port().Run(
-      [this](state::State& state, state::Now, state::Unit&) {
-        std::vector<TableId> suspended;
-        for (const state::SweepTarget& table : state.files().SweepTargets()) {
-          if (table.suspended_at) suspended.push_back(table.id);
-        }
-        term_->SetSuspendedTables(suspended);
-      },
-      [](const absl::Status&) {});
+  server_->port().Run([this](state::State& state, state::Now, state::Unit&) {
+    std::vector<TableId> suspended;
+    for (const state::SweepTarget& table : state.files().SweepTargets()) {
+      if (table.suspended_at) suspended.push_back(table.id);
+    }
+    term_->SetSuspendedTables(suspended);
+  });
   executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
                   [this, &executor] { KeepPublishingSuspendedTables(executor); });
 }

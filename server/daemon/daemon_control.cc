@@ -123,23 +123,21 @@ void Daemon::ProveLife() {
 }
 
 void Daemon::DumpState() {
-  server_->port().Run(
-      [this](state::State& state, state::Now now, state::Unit&) {
-        const state::State::Totals totals = state.Summary(now);
-        Log(LogLevel::kInfo,
-            "daemon.state",
-            {{"seq", totals.seq.value()},
-             {"open_txns", totals.open_txns},
-             {"tables", totals.tables},
-             {"locks_held", totals.locks_held},
-             {"locks_waiting", totals.locks_waiting},
-             {"queued", totals.queued},
-             {"working", totals.working},
-             {"to_clean", totals.to_clean},
-             {"in_flight", server_->in_flight()},
-             {"units", server_->core().counts().units}});
-      },
-      [](const absl::Status&) {});
+  server_->port().Run([this](state::State& state, state::Now now, state::Unit&) {
+    const state::State::Totals totals = state.Summary(now);
+    Log(LogLevel::kInfo,
+        "daemon.state",
+        {{"seq", totals.seq.value()},
+         {"open_txns", totals.open_txns},
+         {"tables", totals.tables},
+         {"locks_held", totals.locks_held},
+         {"locks_waiting", totals.locks_waiting},
+         {"queued", totals.queued},
+         {"working", totals.working},
+         {"to_clean", totals.to_clean},
+         {"in_flight", server_->in_flight()},
+         {"units", server_->core().counts().units}});
+  });
 }
 
 }  // namespace skep::daemon

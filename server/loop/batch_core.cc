@@ -300,12 +300,10 @@ void BatchCore::Leave(LockWaiter& waiter) {
   if (!waiters_.Remove(&waiter, &lock, &entry)) return;
   CancelTimer(entry);
   if (waiters_.Waits(lock)) return;  // a repeat of the same request still wants it
-  RunOwned(MakeCommand(
-      [lock](state::State& state, state::Now now, state::Unit& unit) {
-        // Granted in the meantime: stays with its transaction until that ends.
-        state.Release({lock, false}, now, unit).IgnoreError();
-      },
-      [](const absl::Status&) {}));
+  RunOwned(MakeCommand([lock](state::State& state, state::Now now, state::Unit& unit) {
+    // Granted in the meantime: stays with its transaction until that ends.
+    state.Release({lock, false}, now, unit).IgnoreError();
+  }));
 }
 
 void BatchCore::Forget(LockWaiter& waiter) {
@@ -317,8 +315,7 @@ void BatchCore::Forget(LockWaiter& waiter) {
 void BatchCore::Reap() {
   reaper_.reset();
   RunOwned(MakeCommand(
-      [](state::State& state, state::Now now, state::Unit& unit) { state.Reap(now, unit); },
-      [](const absl::Status&) {}));
+      [](state::State& state, state::Now now, state::Unit& unit) { state.Reap(now, unit); }));
   ArmReaper();
 }
 

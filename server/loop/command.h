@@ -51,10 +51,11 @@ class Command {
 
 using CommandFn = absl::AnyInvocable<void(state::State&, state::Now, state::Unit&)>;
 using DoneFn = absl::AnyInvocable<void(absl::Status)>;
+inline void IgnoreOutcome(const absl::Status&) {}
 
 // A command of two functions. `done` is called exactly once: OK once durable, else why not;
 // kShuttingDown if the command is destroyed without having run. For callers whose answers wait for
 // the unit.
-std::unique_ptr<Command> MakeCommand(CommandFn run, DoneFn done);
+std::unique_ptr<Command> MakeCommand(CommandFn run, DoneFn done = &IgnoreOutcome);
 
 }  // namespace skep::loop

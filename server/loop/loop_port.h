@@ -19,7 +19,7 @@ class LoopPort {
 
   // Runs `run` in one of the loop's units; `done` is called once, on the loop's thread or where the
   // port is being closed: see MakeCommand.
-  void Run(CommandFn run, DoneFn done) {
+  void Run(CommandFn run, DoneFn done = &IgnoreOutcome) {
     executor_.Post([this, command = MakeCommand(std::move(run), std::move(done))]() mutable {
       core_.RunOwned(std::move(command));
     });

@@ -108,11 +108,9 @@ void Undo(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
 
 // For a step that was not stored: whatever earlier ones left is ended.
 void UndoLater(const PlanPtr& plan, loop::BatchCore& core) {
-  core.RunOwned(loop::MakeCommand(
-      [plan](state::State& state, state::Now now, state::Unit& unit) {
-        Undo(*plan, state, now, unit);
-      },
-      [](const absl::Status&) {}));
+  core.RunOwned(loop::MakeCommand([plan](state::State& state, state::Now now, state::Unit& unit) {
+    Undo(*plan, state, now, unit);
+  }));
 }
 
 using Done = std::function<void(const absl::Status&)>;

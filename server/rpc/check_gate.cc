@@ -206,11 +206,10 @@ void BeginCheckIfRefused(TableChecker& checker, loop::CallContext& context) {
     const std::optional<TableId> table = state::UncheckedTableOf(outcome);
     if (!table) return;
     core.executor().Post([&checker, &core, table] {
-      core.RunOwned(loop::MakeCommand(
-          [&checker, table](state::State& state, state::Now, state::Unit&) {
+      core.RunOwned(
+          loop::MakeCommand([&checker, table](state::State& state, state::Now, state::Unit&) {
             checker.Begin(state, *table);
-          },
-          [](const absl::Status&) {}));
+          }));
     });
   });
 }

@@ -227,11 +227,10 @@ void Sessions::BeatForBegins(const Session& session) {
     if (!watch->begun.is_none()) beat.txns.push_back(watch->begun);
   }
   if (beat.txns.empty()) return;
-  core_.RunOwned(MakeCommand(
-      [beat = std::move(beat)](state::State& state, state::Now now, state::Unit& unit) {
+  core_.RunOwned(
+      MakeCommand([beat = std::move(beat)](state::State& state, state::Now now, state::Unit& unit) {
         state.Beat(beat, now, unit);
-      },
-      [](const absl::Status&) {}));
+      }));
 }
 
 void Sessions::Answer(SessionCall& call, std::string answer) {
