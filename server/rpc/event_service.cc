@@ -95,13 +95,9 @@ void EventService::PumpSoon() {
   if (pump_) return;
   pump_ = core_.executor().PostAt(core_.clock().MonoNow() + options_.gather, [this] {
     pump_.reset();
-    PumpAll();
+    // Pump may end a stream, which is taken out of the map only when its end is heard of.
+    for (auto& [stream, watcher] : watchers_) Pump(*stream, watcher);
   });
-}
-
-void EventService::PumpAll() {
-  // Pump may end a stream, which is taken out of the map only when its end is heard of.
-  for (auto& [stream, watcher] : watchers_) Pump(*stream, watcher);
 }
 
 loop::Revision EventService::SeenBefore(int64_t next) const {

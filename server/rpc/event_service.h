@@ -60,7 +60,6 @@ class EventService final : public loop::StreamHandler, private loop::EventSink {
   void UnitPublished(CommitSeq seq, Timestamp time, std::vector<state::Event>& events) override;
   absl::Status Begin(loop::Stream& stream, const v1::WatchEventsRequest& request);
   void PumpSoon();
-  void PumpAll();
   void Pump(loop::Stream& stream, Watcher& watcher);
   void SignsOfLife();
   void ArmSignsOfLife();
