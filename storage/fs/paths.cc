@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
@@ -15,11 +17,7 @@ absl::Status NotAllowed(std::string_view path, std::string_view why) {
 }
 
 bool HasControlCharacter(std::string_view text) {
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f) return true;
-  }
-  return false;
+  return std::ranges::any_of(text, [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; });
 }
 
 std::string_view WithoutTrailingSlashes(std::string_view path) {

@@ -23,10 +23,7 @@ constexpr int64_t kFirstTransition =
 bool IsUtc(std::string_view name) {
   constexpr std::array<std::string_view, 7> kNames{
       "", "UTC", "GMT", "Etc/UTC", "Etc/GMT", "Z", "Zulu"};
-  for (const std::string_view utc : kNames) {
-    if (name == utc) return true;
-  }
-  return false;
+  return std::ranges::count(kNames, name) > 0;
 }
 
 // "GMT+8", "GMT-08:00", "UTC+05:30".

@@ -23,12 +23,8 @@ SqlTexts SqlOf(const Put<Row>&) {
   ColumnNames columns;
   const Row row;
   Columns(columns, row);
-  std::string names;
-  std::string places;
-  for (const std::string& name : columns.names()) {
-    names += names.empty() ? name : ", " + name;
-    places += places.empty() ? "?" : ", ?";
-  }
+  const std::string names = JoinText(columns.names(), ", ");
+  const std::string places = JoinText(std::vector<std::string>(columns.names().size(), "?"), ", ");
   return {fmt::format("INSERT OR REPLACE INTO {} ({}) VALUES ({})", kTableOf<Row>, names, places)};
 }
 
