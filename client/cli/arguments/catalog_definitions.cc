@@ -5,59 +5,44 @@
 namespace skep::cli {
 namespace {
 
-void DefineDatabases(CLI::App& app, const Choose& choose) {
-  Add<ShowDatabases>(
-      *app.get_subcommand("show"),
-      choose,
+void DefineDatabases(const CommandGroup& app) {
+  app.Group("show").Add<ShowDatabases>(
       "databases",
-      "Databases and how many tables they have.\n\nExample:\n  skepctl show databases\n",
-      [](CLI::App&, auto&) {});
-  Add<CreateDatabase>(
-      *app.get_subcommand("create"),
-      choose,
+      "Databases and how many tables they have.\n\nExample:\n  skepctl show databases\n");
+  app.Group("create").Add<CreateDatabase>(
       "database",
       "Creates an empty database.\n\nExample:\n  skepctl create database sales --comment 'EU "
       "shops'\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("database", draft.options.database, "its name")->required();
-        command.add_option("--comment", draft.options.comment, "shown by show databases")
+      [](CLI::App& command, auto& options) {
+        command.add_option("database", options.database, "its name")->required();
+        command.add_option("--comment", options.comment, "shown by show databases")
             ->type_name("TEXT");
       });
-  Add<DropDatabase>(
-      *app.get_subcommand("drop"),
-      choose,
+  app.Group("drop").Add<DropDatabase>(
       "database",
       "Drops a database that has no tables.\n\nExample:\n  skepctl drop database sales\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("database", draft.options.database, "its name")->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("database", options.database, "its name")->required();
       });
 }
 
-void DefinePartitions(CLI::App& app, const Choose& choose) {
-  Add<ShowPartitions>(
-      *app.get_subcommand("show"),
-      choose,
+void DefinePartitions(const CommandGroup& app) {
+  app.Group("show").Add<ShowPartitions>(
       "partitions",
       "The partitions of a table.\n\nExample:\n  skepctl show partitions sales.orders\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
       });
-  const auto define = [](CLI::App& command, auto& draft) {
-    command
-        .add_option("partitions", draft.options.resources, "DB.TABLE/PARTITION, all of one table")
+  const auto define = [](CLI::App& command, auto& options) {
+    command.add_option("partitions", options.resources, "DB.TABLE/PARTITION, all of one table")
         ->required();
   };
-  CLI::App& add = *app.add_subcommand("add", "Adds partitions.");
-  add.require_subcommand(1);
-  Add<AddPartitions>(add,
-                     choose,
-                     "partition",
-                     "Adds empty partitions.\n\nExample:\n"
-                     "  skepctl add partition sales.orders/order_date=2026-10-01\n",
-                     define);
-  Add<DropPartitions>(
-      *app.get_subcommand("drop"),
-      choose,
+  const CommandGroup add = app.AddGroup("add", "Adds partitions.");
+  add.Add<AddPartitions>("partition",
+                         "Adds empty partitions.\n\nExample:\n"
+                         "  skepctl add partition sales.orders/order_date=2026-10-01\n",
+                         define);
+  app.Group("drop").Add<DropPartitions>(
       "partition",
       "Drops partitions. Running readers keep their rows; then the files are "
       "cleaned.\n\nExamples:\n"
@@ -66,10 +51,10 @@ void DefinePartitions(CLI::App& app, const Choose& choose) {
       define);
 }
 
-void AddAlterOptions(CLI::App& command, Draft<AlterTable>& draft) {
-  command.add_option("table", draft.options.table, "DB.TABLE")->required();
+void AddAlterOptions(CLI::App& command, AlterTable& options) {
+  command.add_option("table", options.table, "DB.TABLE")->required();
   const auto add = [&](const std::string& name, const std::string& value, const std::string& help) {
-    const auto record = [&changes = draft.options.changes, name](const std::string& text) {
+    const auto record = [&changes = options.changes, name](const std::string& text) {
       changes.emplace_back(name, text);
     };
     command.add_option_function<std::string>(name, record, help)
@@ -83,27 +68,22 @@ void AddAlterOptions(CLI::App& command, Draft<AlterTable>& draft) {
   add("--drop-column", "NAME", "its values are lost with the next compaction");
 }
 
-void DefineAlter(CLI::App& app, const Choose& choose) {
-  CLI::App& alter = *app.add_subcommand("alter", "Changes the columns of a table.");
-  alter.require_subcommand(1);
-  Add<AlterTable>(alter,
-                  choose,
-                  "table",
-                  "Changes columns, in the order given, without rewriting a file.\n\nExample:\n"
-                  "  skepctl alter table sales.orders --add-columns 'note string' --change-columns "
-                  "'id bigint'\n",
-                  AddAlterOptions);
-  CLI::App& rename = *app.add_subcommand("rename", "Renames a table.");
-  rename.require_subcommand(1);
-  Add<RenameTable>(rename,
-                   choose,
-                   "table",
-                   "Renames a table; its directory stays where it is.\n\nExample:\n"
-                   "  skepctl rename table sales.orders archive.orders\n",
-                   [](CLI::App& command, auto& draft) {
-                     command.add_option("table", draft.options.table, "DB.TABLE")->required();
-                     command.add_option("name", draft.options.new_name, "DB.TABLE")->required();
-                   });
+void DefineAlter(const CommandGroup& app) {
+  const CommandGroup alter = app.AddGroup("alter", "Changes the columns of a table.");
+  alter.Add<AlterTable>(
+      "table",
+      "Changes columns, in the order given, without rewriting a file.\n\nExample:\n"
+      "  skepctl alter table sales.orders --add-columns 'note string' --change-columns "
+      "'id bigint'\n",
+      AddAlterOptions);
+  const CommandGroup rename = app.AddGroup("rename", "Renames a table.");
+  rename.Add<RenameTable>("table",
+                          "Renames a table; its directory stays where it is.\n\nExample:\n"
+                          "  skepctl rename table sales.orders archive.orders\n",
+                          [](CLI::App& command, auto& options) {
+                            command.add_option("table", options.table, "DB.TABLE")->required();
+                            command.add_option("name", options.new_name, "DB.TABLE")->required();
+                          });
 }
 
 void AddWarehouseOptions(CLI::App& command,
@@ -111,14 +91,10 @@ void AddWarehouseOptions(CLI::App& command,
                          std::vector<std::string>& only) {
   command.add_option("directory", directory, "a warehouse, one DB.db directory, or one table")
       ->required();
-  command.add_option("--only", only, "patterns for DB or DB.TABLE, such as 'sales.order*'")
-      ->type_name("A,B")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  AddList(command, "--only", only, "patterns for DB or DB.TABLE, such as 'sales.order*'");
 }
 
-void AddImportOptions(CLI::App& command, Draft<Import>& draft) {
-  Import& options = draft.options;
+void AddImportOptions(CLI::App& command, Import& options) {
   AddWarehouseOptions(command, options.directory, options.only);
   command
       .add_option(
@@ -140,38 +116,32 @@ void AddImportOptions(CLI::App& command, Draft<Import>& draft) {
   }
 }
 
-void DefineTransfers(CLI::App& app, const Choose& choose) {
-  Add<Import>(app,
-              choose,
-              "import",
-              "Registers all tables of a warehouse in place, or copies an export in.\n\nExamples:\n"
-              "  skepctl import /warehouse --ddl ddl/ --dry-run\n"
-              "  skepctl import --metastore thrift://hms:9083 --only 'sales.*'\n"
-              "  skepctl import /mnt/orders.export --as sales.orders_copy\n",
-              AddImportOptions);
-  Add<Export>(
-      app,
-      choose,
+void DefineTransfers(const CommandGroup& app) {
+  app.Add<Import>(
+      "import",
+      "Registers all tables of a warehouse in place, or copies an export in.\n\nExamples:\n"
+      "  skepctl import /warehouse --ddl ddl/ --dry-run\n"
+      "  skepctl import --metastore thrift://hms:9083 --only 'sales.*'\n"
+      "  skepctl import /mnt/orders.export --as sales.orders_copy\n",
+      AddImportOptions);
+  app.Add<Export>(
       "export",
       "Copies the current snapshot of a table, for import on another server.\n\nExample:\n"
       "  skepctl export sales.orders /mnt/orders.export\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_option("directory", draft.options.directory, "new or empty")->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
+        command.add_option("directory", options.directory, "new or empty")->required();
       });
-  Add<UpgradeCheck>(
-      app,
-      choose,
+  app.Add<UpgradeCheck>(
       "upgrade-check",
       "Prints the compactions that Hive 2 must run before its tables can be read (exit code 8).\n\n"
       "Example:\n  skepctl upgrade-check /user/hive/warehouse > compact.sql\n",
-      [](CLI::App& command, auto& draft) {
-        AddWarehouseOptions(command, draft.options.directory, draft.options.only);
+      [](CLI::App& command, auto& options) {
+        AddWarehouseOptions(command, options.directory, options.only);
       });
 }
 
-void AddSyncOptions(CLI::App& command, Draft<IcebergSync>& draft) {
-  IcebergSync& options = draft.options;
+void AddSyncOptions(CLI::App& command, IcebergSync& options) {
   command.add_option("table", options.source, "DB.TABLE, or DB.* for all transactional tables")
       ->required();
   command.add_option("--to", options.target, "the Iceberg table, or DB.*")
@@ -184,13 +154,10 @@ void AddSyncOptions(CLI::App& command, Draft<IcebergSync>& draft) {
           "--format", options.format, "parquet (default), or orc to copy what can be copied")
       ->type_name("FORMAT")
       ->transform(CLI::IsMember({"parquet", "orc"}, CLI::ignore_case));
-  command
-      .add_option("--accept-loss",
-                  options.accepted_losses,
-                  "nanoseconds, unions, utf8 or partition-columns")
-      ->type_name("A,B")
-      ->delimiter(',')
-      ->allow_extra_args(false)
+  AddList(command,
+          "--accept-loss",
+          options.accepted_losses,
+          "nanoseconds, unions, utf8 or partition-columns")
       ->transform(
           CLI::IsMember({"nanoseconds", "unions", "utf8", "partition-columns"}, CLI::ignore_case));
   auto* every =
@@ -207,12 +174,9 @@ void AddSyncOptions(CLI::App& command, Draft<IcebergSync>& draft) {
       command, options.metastore, "Enter the table in this Hive metastore, not in Skep's catalog");
 }
 
-void DefineIceberg(CLI::App& app, const Choose& choose) {
-  CLI::App& iceberg = *app.add_subcommand("iceberg", "Publishes tables as Iceberg tables.");
-  iceberg.require_subcommand(1);
-  Add<IcebergSync>(
-      iceberg,
-      choose,
+void DefineIceberg(const CommandGroup& app) {
+  const CommandGroup iceberg = app.AddGroup("iceberg", "Publishes tables as Iceberg tables.");
+  iceberg.Add<IcebergSync>(
       "sync",
       "Publishes a table's snapshot as an Iceberg table, or what has changed since.\n\nExamples:\n"
       "  skepctl iceberg sync sales.orders --to lake.orders --dry-run\n"
@@ -224,12 +188,12 @@ void DefineIceberg(CLI::App& app, const Choose& choose) {
 
 }  // namespace
 
-void DefineCatalog(CLI::App& app, const Choose& choose) {
-  DefineDatabases(app, choose);
-  DefinePartitions(app, choose);
-  DefineAlter(app, choose);
-  DefineTransfers(app, choose);
-  DefineIceberg(app, choose);
+void DefineCatalog(const CommandGroup& app) {
+  DefineDatabases(app);
+  DefinePartitions(app);
+  DefineAlter(app);
+  DefineTransfers(app);
+  DefineIceberg(app);
 }
 
 }  // namespace skep::cli

@@ -2,8 +2,10 @@
 
 // What the files that define commands share.
 
-#include <functional>
+#include <chrono>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,45 +19,76 @@ inline std::string CheckNotEmpty(const std::string& text) {
   return text.empty() ? "it is empty" : "";
 }
 
-// Options of a command under construction; lives as long as the command's callback.
-template <class Options>
-struct Draft {
-  Options options;
-  std::string id;    // text of an id
-  std::string span;  // text of a span
-  std::vector<std::string> ids;
-};
-
-// Adds one command: `define(app, draft)` names its options, `finish(draft)` turns text into values.
-template <class Options, class Define, class Finish = std::identity>
-void Add(CLI::App& parent,
-         const Choose& choose,
-         const std::string& name,
-         const std::string& help,
-         const Define& define,
-         Finish finish = {}) {
-  CLI::App* command = parent.add_subcommand(name, help);
-  auto draft = std::make_shared<Draft<Options>>();
-  define(*command, *draft);
-  const std::string words = parent.get_parent() == nullptr ? name : parent.get_name() + " " + name;
-  command->callback([draft, finish, &choose, words] {
-    static_cast<void>(finish(*draft));
-    choose(Command(draft->options), words);
-  });
+// An option that takes values with commas between them.
+inline CLI::Option* AddList(CLI::App& command,
+                            const char* name,
+                            std::vector<std::string>& values,
+                            const char* help) {
+  return command.add_option(name, values, help)
+      ->type_name("A,B")
+      ->delimiter(',')
+      ->allow_extra_args(false);
 }
 
+// These check the text, and store its value.
+CLI::Option* AddId(CLI::App& command, const char* name, int64_t& id, const char* help);
+CLI::Option* AddIds(CLI::App& command, std::vector<int64_t>& ids, const char* help);
+CLI::Option* AddSpan(CLI::App& command,
+                     const char* name,
+                     std::optional<std::chrono::milliseconds>& span,
+                     const char* help);
+
+// The program, or a word such as `show` that another must follow.
+class CommandGroup {
+ public:
+  CommandGroup(CLI::App& app, const Choose& choose) : app_(app), choose_(choose) {}
+
+  CLI::App& app() const { return app_; }
+  CommandGroup Group(const std::string& name) const {
+    return {*app_.get_subcommand(name), choose_};
+  }
+  CommandGroup AddGroup(const std::string& name, const std::string& help) const {
+    return {*app_.add_subcommand(name, help)->require_subcommand(1), choose_};
+  }
+
+  struct Nothing {
+    void operator()(auto&... /*arguments*/) const {}
+  };
+
+  // Adds one command: `define(command, options)` names its options, and `finish(options)` completes
+  // them after the parse.
+  template <class Options, class Define = Nothing, class Finish = Nothing>
+  void Add(const std::string& name,
+           const std::string& help,
+           const Define& define = {},
+           Finish finish = {}) const {
+    CLI::App* command = app_.add_subcommand(name, help);
+    auto options = std::make_shared<Options>();
+    define(*command, *options);
+    const std::string words = app_.get_parent() == nullptr ? name : app_.get_name() + " " + name;
+    command->callback([options, finish, &choose = choose_, words] {
+      finish(*options);
+      choose(Command(*options), words);
+    });
+  }
+
+ private:
+  CLI::App& app_;
+  const Choose& choose_;
+};
+
 // `sql`, `ingest`, `load` and `truncate`.
-void DefineWrites(CLI::App& app, const Choose& choose);
-void DefineShow(CLI::App& app, const Choose& choose);
-void DefineExplain(CLI::App& app, const Choose& choose);
-void DefineWatch(CLI::App& app, const Choose& choose);
+void DefineWrites(const CommandGroup& app);
+void DefineShow(const CommandGroup& app);
+void DefineExplain(const CommandGroup& app);
+void DefineWatch(const CommandGroup& app);
 
 // Databases, partitions, `alter`, `rename`, `import`, `export` and `upgrade-check`. `show`,
 // `create` and `drop` must be defined.
-void DefineCatalog(CLI::App& app, const Choose& choose);
+void DefineCatalog(const CommandGroup& app);
 
 // `explain transaction`, `describe`, `doctor`, `backup`, `token`, `convert-config`, `completion`
 // and `man`. `explain`, `show` and `trash` must be defined.
-void DefineOperations(CLI::App& app, const Choose& choose);
+void DefineOperations(const CommandGroup& app);
 
 }  // namespace skep::cli

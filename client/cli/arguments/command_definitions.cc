@@ -1,12 +1,11 @@
 #include "client/cli/arguments/command_definitions.h"
 
-#include <memory>
-
 #include <CLI/CLI.hpp>
 
 #include "client/cli/arguments/command_builder.h"
 #include "client/cli/output/human.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 
 namespace skep::cli {
 
@@ -22,6 +21,27 @@ std::string CheckSpan(const std::string& text) {
 }
 
 int64_t IdOf(const std::string& text) { return ParseInt64(text).value_or(0); }
+
+CLI::Option* AddId(CLI::App& command, const char* name, int64_t& id, const char* help) {
+  const auto store = [&id](const std::string& text) { id = IdOf(text); };
+  return command.add_option_function<std::string>(name, store, help)->check(CheckId);
+}
+
+CLI::Option* AddIds(CLI::App& command, std::vector<int64_t>& ids, const char* help) {
+  using Texts = std::vector<std::string>;
+  const auto store = [&ids](const Texts& texts) { ids = Transformed(texts, IdOf); };
+  return command.add_option_function<Texts>("ids", store, help)->check(CheckId);
+}
+
+CLI::Option* AddSpan(CLI::App& command,
+                     const char* name,
+                     std::optional<std::chrono::milliseconds>& span,
+                     const char* help) {
+  const auto store = [&span](const std::string& text) { span = ParseSpan(text); };
+  return command.add_option_function<std::string>(name, store, help)
+      ->type_name("SPAN")
+      ->check(CheckSpan);
+}
 
 namespace {
 
@@ -42,318 +62,261 @@ void AddTableDirectory(CLI::App& command, TableDirectory& options) {
       ->type_name("FILE");
 }
 
-void AddCancel(CLI::App& parent, const Choose& choose, const std::string& name) {
-  Add<CancelCompactions>(
-      parent,
-      choose,
-      name,
-      "Cancels queued or running compactions.\n\nExample:\n  skepctl " + parent.get_name() + " " +
-          name + " 12 13\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("ids", draft.ids, "compaction ids")->required()->check(CheckId);
-      },
-      [](auto& draft) {
-        for (const std::string& id : draft.ids) draft.options.ids.push_back(IdOf(id));
-      });
+void AddCancel(const CommandGroup& parent, const std::string& name) {
+  parent.Add<CancelCompactions>(name,
+                                "Cancels queued or running compactions.\n\nExample:\n  skepctl " +
+                                    parent.app().get_name() + " " + name + " 12 13\n",
+                                [](CLI::App& command, auto& options) {
+                                  AddIds(command, options.ids, "compaction ids")->required();
+                                });
 }
 
-void DefineTables(CLI::App& app, const Choose& choose) {
-  CLI::App& create = *app.add_subcommand("create", "Creates a table or a database.");
-  create.require_subcommand(1);
-  Add<CreateTable>(
-      create,
-      choose,
+void DefineTables(const CommandGroup& app) {
+  const CommandGroup create = app.AddGroup("create", "Creates a table or a database.");
+  create.Add<CreateTable>(
       "table",
       "Creates a table and its directory; the database is created if needed.\n\nExamples:\n"
       "  skepctl create table sales.orders --columns 'order_id bigint, status string, amount "
       "decimal(12,2)' \\\n"
       "      --partitioned-by 'order_date date'\n"
       "  skepctl create table logs.raw --columns 'line string' --format text\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command
-            .add_option("--columns", draft.options.columns, "'name type, …' with Hive's type names")
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
+        command.add_option("--columns", options.columns, "'name type, …' with Hive's type names")
             ->type_name("COLUMNS")
             ->required();
-        command.add_option("--partitioned-by", draft.options.partitioned_by, "'name type, …'")
+        command.add_option("--partitioned-by", options.partitioned_by, "'name type, …'")
             ->type_name("COLUMNS");
         command
             .add_option("--format",
-                        draft.options.format,
+                        options.format,
                         "orc (full ACID), text, jsonl, parquet, avro (insert-only)")
             ->type_name("FORMAT")
             ->capture_default_str();
         auto* clustered =
-            command.add_option("--clustered-by", draft.options.clustered_by, "bucket columns")
-                ->type_name("A,B")
-                ->delimiter(',')
-                ->allow_extra_args(false);
-        clustered->needs(
-            command.add_option("--buckets", draft.options.buckets, "number of buckets")
-                ->type_name("N")
-                ->check(CheckId)
-                ->needs(clustered));
-        command
-            .add_option("--sorted-by", draft.options.sorted_by, "order of the rows in each file")
+            AddList(command, "--clustered-by", options.clustered_by, "bucket columns");
+        clustered->needs(command.add_option("--buckets", options.buckets, "number of buckets")
+                             ->type_name("N")
+                             ->check(CheckId)
+                             ->needs(clustered));
+        command.add_option("--sorted-by", options.sorted_by, "order of the rows in each file")
             ->type_name("'A,B DESC'");
-        command.add_flag("--external", draft.options.external, "Skep never writes its files");
-        command.add_option("--location", draft.options.location, "default: FIRST_ROOT/DB.db/TABLE")
+        command.add_flag("--external", options.external, "Skep never writes its files");
+        command.add_option("--location", options.location, "default: FIRST_ROOT/DB.db/TABLE")
             ->type_name("DIR");
-        command.add_option("--set", draft.options.properties, "a table property; may be repeated")
+        command.add_option("--set", options.properties, "a table property; may be repeated")
             ->type_name("KEY=VALUE")
             ->take_all()
             ->expected(1);
       });
-  CLI::App& registering = *app.add_subcommand("register", "Registers an existing table.");
-  registering.require_subcommand(1);
-  Add<RegisterTable>(
-      registering,
-      choose,
+  const CommandGroup registering = app.AddGroup("register", "Registers an existing table.");
+  registering.Add<RegisterTable>(
       "table",
       "Registers an existing table directory, without changing it.\n\nExamples:\n"
       "  skepctl register table sales.orders /warehouse/sales.db/orders --ddl orders.sql\n"
       "  skepctl register table sales.orders /warehouse/sales.db/orders --write-ids "
       "'sales.orders:9:::4' --txns all\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_option("directory", draft.options.directory, "the table's directory")
-            ->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
+        command.add_option("directory", options.directory, "the table's directory")->required();
         command
             .add_option(
-                "--ddl", draft.options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
+                "--ddl", options.ddl_file, "file with Hive's SHOW CREATE TABLE; - for stdin")
             ->type_name("FILE");
         command
             .add_option(
                 "--write-ids",
-                draft.options.write_ids,
+                options.write_ids,
                 "DB.T:HIGH:MIN_OPEN:OPEN,…:ABORTED,…; default: everything on disk is committed")
             ->type_name("LIST");
         command
             .add_option(
                 "--txns",
-                draft.options.txns,
+                options.txns,
                 "HIGH:MIN_OPEN:OPEN,…:ABORTED,… or all: which _vN directories are committed")
             ->type_name("LIST");
         command.add_flag("--convert",
-                         draft.options.convert,
+                         options.convert,
                          "make a non-transactional ORC table full ACID; Hive must stop writing it");
       });
-  CLI::App& setting = *app.add_subcommand("set", "Sets table properties.");
-  setting.require_subcommand(1);
-  Add<SetProperties>(
-      setting,
-      choose,
+  const CommandGroup setting = app.AddGroup("set", "Sets table properties.");
+  setting.Add<SetProperties>(
       "properties",
       "Sets and removes properties of a table, and prints the result.\n\nExamples:\n"
       "  skepctl set properties sales.orders orc.compress=zstd NO_AUTO_COMPACTION=true\n"
       "  skepctl set properties sales.orders --unset NO_AUTO_COMPACTION\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_option("properties", draft.options.properties, "KEY=VALUE …");
-        command.add_option("--unset", draft.options.unset, "a property to remove; may be repeated")
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
+        command.add_option("properties", options.properties, "KEY=VALUE …");
+        command.add_option("--unset", options.unset, "a property to remove; may be repeated")
             ->type_name("KEY")
             ->take_all()
             ->expected(1);
       });
-  CLI::App& drop = *app.add_subcommand("drop", "Drops a table, a partition or a database.");
-  drop.require_subcommand(1);
-  Add<DropTable>(
-      drop,
-      choose,
+  const CommandGroup drop = app.AddGroup("drop", "Drops a table, a partition or a database.");
+  drop.Add<DropTable>(
       "table",
       "Removes a table from the registry under an EXCLUSIVE lock; its files stay unless --purge is "
       "given.\n\nExamples:\n"
       "  skepctl drop table sales.orders\n"
       "  skepctl drop table sales.orders --yes --timeout 5m\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.table, "DB.TABLE")->required();
-        command.add_flag("--purge", draft.options.purge, "delete its directory, without the trash");
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.table, "DB.TABLE")->required();
+        command.add_flag("--purge", options.purge, "delete its directory, without the trash");
       });
 }
 
-void DefineWork(CLI::App& app, const Choose& choose) {
-  Add<Compact>(
-      app,
-      choose,
+void DefineWork(const CommandGroup& app) {
+  app.Add<Compact>(
       "compact",
       "Enqueues a compaction; of a partitioned table, one for each partition.\n\nExamples:\n"
       "  skepctl compact sales.orders --type major --wait\n"
       "  skepctl compact sales.orders/order_date=2026-10-01 --type minor\n"
       "  skepctl compact sales.orders --type rebalance --buckets 8 --dry-run\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+      [](CLI::App& command, auto& options) {
+        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
             ->required();
-        command.add_option("--type", draft.options.type, "major, minor or rebalance")
+        command.add_option("--type", options.type, "major, minor or rebalance")
             ->type_name("TYPE")
             ->required()
             ->check(CLI::IsMember({"major", "minor", "rebalance"}, CLI::ignore_case));
-        command
-            .add_option(
-                "--buckets", draft.id, "files that a rebalance writes; default: as many as now")
-            ->type_name("N")
-            ->check(CheckId);
-        command
-            .add_option("--order-by", draft.options.order_by, "columns that a rebalance sorts by")
+        AddId(command,
+              "--buckets",
+              options.buckets,
+              "files that a rebalance writes; default: as many as now")
+            ->type_name("N");
+        command.add_option("--order-by", options.order_by, "columns that a rebalance sorts by")
             ->type_name("'A, B DESC'");
-        command.add_option("--pool", draft.options.pool, "worker pool; default: the table's")
+        command.add_option("--pool", options.pool, "worker pool; default: the table's")
             ->type_name("POOL");
         command.add_flag("--wait",
-                         draft.options.wait,
+                         options.wait,
                          "wait until the result is visible, or until Ctrl-C or --timeout");
-      },
-      [](auto& draft) { draft.options.buckets = IdOf(draft.id); });
-  CLI::App& cancel = *app.add_subcommand("cancel", "Cancels compactions.");
-  cancel.require_subcommand(1);
-  AddCancel(cancel, choose, "compaction");
-  CLI::App& abort = *app.add_subcommand("abort", "Aborts transactions or compactions.");
-  abort.require_subcommand(1);
-  Add<AbortTransactions>(
-      abort,
-      choose,
+      });
+  const CommandGroup cancel = app.AddGroup("cancel", "Cancels compactions.");
+  AddCancel(cancel, "compaction");
+  const CommandGroup abort = app.AddGroup("abort", "Aborts transactions or compactions.");
+  abort.Add<AbortTransactions>(
       "transactions",
       "Aborts open transactions: by id, user or age. Their writes are "
       "lost.\n\nExamples:\n"
       "  skepctl abort transactions 812 815\n"
       "  skepctl abort transactions --user etl --older-than 2d --dry-run\n",
-      [](CLI::App& command, auto& draft) {
-        auto* ids = command.add_option("ids", draft.ids, "transaction ids")->check(CheckId);
-        command.add_option("--user", draft.options.user, "all of this user's")
+      [](CLI::App& command, auto& options) {
+        auto* ids = AddIds(command, options.ids, "transaction ids");
+        command.add_option("--user", options.user, "all of this user's")
             ->type_name("USER")
             ->excludes(ids);
-
-        command.add_option("--older-than", draft.span, "all older than this, such as 2h")
-            ->type_name("SPAN")
-            ->check(CheckSpan)
+        AddSpan(command, "--older-than", options.older_than, "all older than this, such as 2h")
             ->excludes(ids);
-      },
-      [](auto& draft) {
-        for (const std::string& id : draft.ids) draft.options.ids.push_back(IdOf(id));
-        if (!draft.span.empty()) draft.options.older_than = ParseSpan(draft.span);
       });
-  AddCancel(abort, choose, "compactions");
-  CLI::App& release = *app.add_subcommand("release", "Releases a lock.");
-  release.require_subcommand(1);
-  Add<ReleaseLock>(
-      release,
-      choose,
+  AddCancel(abort, "compactions");
+  const CommandGroup release = app.AddGroup("release", "Releases a lock.");
+  release.Add<ReleaseLock>(
       "lock",
       "Releases a waiting lock, or one held outside a transaction.\n\nExample:\n  skepctl release "
       "lock 42\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("lock", draft.id, "its id")->required()->check(CheckId);
+      [](CLI::App& command, auto& options) {
+        AddId(command, "lock", options.lock, "its id")->required();
         command.add_flag("--force",
-                         draft.options.force,
+                         options.force,
                          "release a lock of an open transaction, which can then only abort");
-      },
-      [](auto& draft) { draft.options.lock = IdOf(draft.id); });
+      });
 }
 
-void DefineRows(CLI::App& app, const Choose& choose) {
-  Add<Read>(app,
-            choose,
-            "read",
-            "Prints a table's current rows.\n\nExamples:\n"
-            "  skepctl read sales.orders --where 'status = \"NEW\" AND amount > 10' --limit 20\n"
-            "  skepctl read sales.orders/order_date=2026-10-01 --row-ids -o jsonl\n"
-            "  skepctl read sales.orders --columns order_id,status -o csv\n",
-            [](CLI::App& command, auto& draft) {
-              command
-                  .add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
-                  ->required();
-              command.add_flag("--row-ids", draft.options.row_ids, "include each row's id");
-              command
-                  .add_option("--where",
-                              draft.options.where,
-                              "comparisons, IN, BETWEEN, IS [NOT] NULL, joined by AND")
-                  ->type_name("CONDITIONS");
-              command
-                  .add_option("--as-of",
-                              draft.options.as_of,
-                              "a past version, or a time, which is UTC unless it says otherwise")
-                  ->type_name("VERSION|TIME");
-              command
-                  .add_option("--splits",
-                              draft.options.split_bytes,
-                              "print splits of this size, such as 128M, for read-splits")
-                  ->type_name("SIZE")
-                  ->transform(CLI::AsSizeValue(false).description(""))
-                  ->check(CheckId);
-            });
-  Add<ReadSplits>(app,
-                  choose,
-                  "read-splits",
-                  "Prints the rows of the splits on standard input, without a server.\n\nExample:\n"
-                  "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
-                  "read-splits -o jsonl\n",
-                  [](CLI::App& command, auto& draft) {
-                    command.add_flag("--row-ids", draft.options.row_ids, "include each row's id");
-                  });
-  Add<Dump>(app,
-            choose,
-            "dump",
-            "Prints the rows of any ACID directory, without a server, one JSON object a "
-            "line.\n\nExamples:\n"
-            "  skepctl dump /warehouse/sales.db/orders -o jsonl\n"
-            "  skepctl dump /warehouse/sales.db/orders --write-ids 'sales.orders:9:7:7:4' --ddl "
-            "orders.sql --stats\n",
-            [](CLI::App& command, auto& draft) {
-              AddTableDirectory(command, draft.options);
-              command.add_flag("--stats", draft.options.stats, "report what was read and skipped");
-            });
-  Add<Orc>(
-      app,
-      choose,
+void DefineRows(const CommandGroup& app) {
+  app.Add<Read>(
+      "read",
+      "Prints a table's current rows.\n\nExamples:\n"
+      "  skepctl read sales.orders --where 'status = \"NEW\" AND amount > 10' --limit 20\n"
+      "  skepctl read sales.orders/order_date=2026-10-01 --row-ids -o jsonl\n"
+      "  skepctl read sales.orders --columns order_id,status -o csv\n",
+      [](CLI::App& command, auto& options) {
+        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+            ->required();
+        command.add_flag("--row-ids", options.row_ids, "include each row's id");
+        command
+            .add_option(
+                "--where", options.where, "comparisons, IN, BETWEEN, IS [NOT] NULL, joined by AND")
+            ->type_name("CONDITIONS");
+        command
+            .add_option("--as-of",
+                        options.as_of,
+                        "a past version, or a time, which is UTC unless it says otherwise")
+            ->type_name("VERSION|TIME");
+        command
+            .add_option("--splits",
+                        options.split_bytes,
+                        "print splits of this size, such as 128M, for read-splits")
+            ->type_name("SIZE")
+            ->transform(CLI::AsSizeValue(false).description(""))
+            ->check(CheckId);
+      });
+  app.Add<ReadSplits>(
+      "read-splits",
+      "Prints the rows of the splits on standard input, without a server.\n\nExample:\n"
+      "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
+      "read-splits -o jsonl\n",
+      [](CLI::App& command, auto& options) {
+        command.add_flag("--row-ids", options.row_ids, "include each row's id");
+      });
+  app.Add<Dump>(
+      "dump",
+      "Prints the rows of any ACID directory, without a server, one JSON object a "
+      "line.\n\nExamples:\n"
+      "  skepctl dump /warehouse/sales.db/orders -o jsonl\n"
+      "  skepctl dump /warehouse/sales.db/orders --write-ids 'sales.orders:9:7:7:4' --ddl "
+      "orders.sql --stats\n",
+      [](CLI::App& command, auto& options) {
+        AddTableDirectory(command, options);
+        command.add_flag("--stats", options.stats, "report what was read and skipped");
+      });
+  app.Add<Orc>(
       "orc",
       "Shows an ORC file's schema, metadata, statistics and stripes, or its rows. Needs no "
       "server.\n\nExamples:\n"
       "  skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000\n"
       "  skepctl orc bucket_00000 --rows --columns order_id,status --limit 5\n"
       "  skepctl orc bucket_00000 --json\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("file", draft.options.file, "an ORC file")->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("file", options.file, "an ORC file")->required();
         command.add_flag(
-            "--rows", draft.options.rows, "print its rows, including deleted ones, as JSON lines");
-        command.add_option("--from", draft.id, "with --rows: position of the first one, from 0")
+            "--rows", options.rows, "print its rows, including deleted ones, as JSON lines");
+        const auto store = [&options](const std::string& text) { options.from = IdOf(text); };
+        command
+            .add_option_function<std::string>(
+                "--from", store, "with --rows: position of the first one, from 0")
             ->type_name("POSITION")
             ->check([](const std::string& text) { return text == "0" ? "" : CheckId(text); });
-        command
-            .add_option("--length",
-                        draft.span,
-                        "read only this many bytes; default: from its _flush_length file")
-            ->type_name("BYTES")
-            ->check(CheckId);
-      },
-      [](auto& draft) {
-        draft.options.from = IdOf(draft.id);
-        draft.options.length = IdOf(draft.span);
+        AddId(command,
+              "--length",
+              options.length,
+              "read only this many bytes; default: from its _flush_length file")
+            ->type_name("BYTES");
       });
 }
 
-void DefineLocal(CLI::App& app, const Choose& choose) {
-  Add<CheckDirectory>(
-      app,
-      choose,
+void DefineLocal(const CommandGroup& app) {
+  app.Add<CheckDirectory>(
       "check",
       "Reads a whole table directory and reports problems (exit code 8). Needs no server, but only "
       "a "
       "server knows which files are missing.\n\n"
       "Example:\n  skepctl check /warehouse/sales.db/orders --ddl orders.sql\n",
-      [](CLI::App& command, auto& draft) { AddTableDirectory(command, draft.options); });
-  Add<CompactDirectory>(
-      app,
-      choose,
+      [](CLI::App& command, auto& options) { AddTableDirectory(command, options); });
+  app.Add<CompactDirectory>(
       "compact-dir",
       "Writes a fully compacted copy of a table directory, without a server.\n\nExamples:\n"
       "  skepctl compact-dir /warehouse/sales.db/orders --output /tmp/orders\n"
       "  skepctl compact-dir orders --output orders.new --write-ids 'sales.orders:9:::4' "
       "--dry-run\n",
-      [](CLI::App& command, auto& draft) {
-        AddTableDirectory(command, draft.options);
-        command.add_option("--output", draft.options.output, "a new or empty directory")
+      [](CLI::App& command, auto& options) {
+        AddTableDirectory(command, options);
+        command.add_option("--output", options.output, "a new or empty directory")
             ->type_name("DIR")
             ->required()
             ->check(CheckNotEmpty);
-        command.add_option("--naming", draft.options.naming, "hive3 (base_N) or hive4 (base_N_vT)")
+        command.add_option("--naming", options.naming, "hive3 (base_N) or hive4 (base_N_vT)")
             ->type_name("NAMING")
             ->capture_default_str()
             ->check(CLI::IsMember({"hive3", "hive4"}, CLI::ignore_case));
@@ -362,29 +325,24 @@ void DefineLocal(CLI::App& app, const Choose& choose) {
 
 constexpr char kTrashTarget[] = "DB.TABLE[/PARTITION], or a directory (needs no server)";
 
-void DefineTrash(CLI::App& app, const Choose& choose) {
-  CLI::App& trash = *app.add_subcommand("trash", "Manages what the cleaner removed.");
-  trash.require_subcommand(1);
-  Add<TrashList>(
-      trash,
-      choose,
+void DefineTrash(const CommandGroup& app) {
+  const CommandGroup trash = app.AddGroup("trash", "Manages what the cleaner removed.");
+  trash.Add<TrashList>(
       "list",
       "Lists the batches in a table's trash.\n\nExample:\n  skepctl trash list sales.orders\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.target, kTrashTarget)->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.target, kTrashTarget)->required();
       });
-  Add<TrashRestore>(
-      trash,
-      choose,
+  trash.Add<TrashRestore>(
       "restore",
       "Moves one batch out of the trash. Never overwrites.\n\nExample:\n"
       "  skepctl trash restore sales.orders 20261001T120000.123Z-replaced\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("table", draft.options.target, kTrashTarget)->required();
-        command.add_option("batch", draft.options.batch, "from trash list")->required();
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.target, kTrashTarget)->required();
+        command.add_option("batch", options.batch, "from trash list")->required();
         command
             .add_option("--to",
-                        draft.options.to,
+                        options.to,
                         "outside the table, on the same filesystem; default: where it was")
             ->type_name("DIR")
             ->check(CheckNotEmpty);
@@ -393,23 +351,20 @@ void DefineTrash(CLI::App& app, const Choose& choose) {
 
 }  // namespace
 
-void DefineCommands(CLI::App& app, const Choose& choose) {
-  Add<Status>(app,
-              choose,
-              "status",
-              "Shows the server's status.\n\nExample:\n  skepctl status --json\n",
-              [](CLI::App&, auto&) {});
-  DefineShow(app, choose);
-  DefineExplain(app, choose);
-  DefineWatch(app, choose);
-  DefineRows(app, choose);
-  DefineWrites(app, choose);
-  DefineWork(app, choose);
-  DefineLocal(app, choose);
-  DefineTrash(app, choose);
-  DefineTables(app, choose);
-  DefineCatalog(app, choose);
-  DefineOperations(app, choose);
+void DefineCommands(CLI::App& program, const Choose& choose) {
+  const CommandGroup app(program, choose);
+  app.Add<Status>("status", "Shows the server's status.\n\nExample:\n  skepctl status --json\n");
+  DefineShow(app);
+  DefineExplain(app);
+  DefineWatch(app);
+  DefineRows(app);
+  DefineWrites(app);
+  DefineWork(app);
+  DefineLocal(app);
+  DefineTrash(app);
+  DefineTables(app);
+  DefineCatalog(app);
+  DefineOperations(app);
 }
 
 }  // namespace skep::cli

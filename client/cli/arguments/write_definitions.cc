@@ -48,14 +48,11 @@ std::string CheckSourceName(const std::string& name) {
 }
 
 void AddMergeOptions(CLI::App& command, Ingest& options) {
-  auto* merge =
-      command
-          .add_option(
-              "--merge-on", options.merge_on, "MERGE by these key columns instead of appending")
-          ->type_name("A,B")
-          ->delimiter(',')
-          ->allow_extra_args(false)
-          ->excludes("--overwrite", "--batch-size");
+  auto* merge = AddList(command,
+                        "--merge-on",
+                        options.merge_on,
+                        "MERGE by these key columns instead of appending")
+                    ->excludes("--overwrite", "--batch-size");
   command.add_option("--when-matched", options.when_matched, "default: update")
       ->type_name("ACTION")
       ->transform(CLI::IsMember({"update", "delete", "ignore"}, CLI::ignore_case))
@@ -76,11 +73,10 @@ void AddMergeOptions(CLI::App& command, Ingest& options) {
 }
 
 void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
-  const auto not_empty = [](const std::string& text) { return text.empty() ? "it is empty" : ""; };
   auto* const kafka =
       command.add_option("--kafka", options.brokers, "read a topic from these brokers")
           ->type_name("HOST:PORT,..")
-          ->check(not_empty)
+          ->check(CheckNotEmpty)
           ->group("Kafka")
           ->excludes("files", "--overwrite", "--batch-size", "--encoding")
           ->excludes("--escapes", "--keep-blank-rows", "--no-path-partitions")
@@ -88,8 +84,14 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command.add_option(name, value, help)->type_name(type)->needs(kafka)->group("Kafka");
   };
+  const auto add_flag = [&](const char* name, bool& value, const char* help) {
+    return command.add_flag(name, value, help)->needs(kafka)->group("Kafka");
+  };
+  const auto add_list = [&](const char* name, auto& values, const char* type, const char* help) {
+    AddList(command, name, values, help)->type_name(type)->needs(kafka)->group("Kafka");
+  };
   kafka->needs(add("--topic", options.topic, "NAME", "the topic, and the default of --source")
-                   ->check(not_empty));
+                   ->check(CheckNotEmpty));
   add("--kafka-config", options.config_file, "FILE", "settings of librdkafka, as for TLS and SASL");
   add("--schema-registry", options.registry, "URL", "for Avro, which it makes the default format");
   add("--key-format", options.key_format, "FORMAT", "text, bytes, json, avro, integer or none")
@@ -99,59 +101,40 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
   add("--partition-column", options.partition_column, "COLUMN", "gets its partition in the topic");
   add("--offset-column", options.offset_column, "COLUMN", "gets its offset");
   add("--time-column", options.time_column, "COLUMN", "gets its time, in UTC");
-  add("--encoded-as",
-      options.encoded_as,
-      "COLUMN=HOW",
-      "where no schema says it, as in day=days,seen=micros,price=scale2")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  command
-      .add_flag("--add-columns", options.add_columns, "add the new fields of a message's schema")
-      ->needs(kafka)
-      ->excludes("--ignore-extra-columns")
-      ->group("Kafka");
+  add_list("--encoded-as",
+           options.encoded_as,
+           "COLUMN=HOW",
+           "where no schema says it, as in day=days,seen=micros,price=scale2");
+  add_flag("--add-columns", options.add_columns, "add the new fields of a message's schema")
+      ->excludes("--ignore-extra-columns");
   add("--unavailable-value",
       options.unavailable_value,
       "TEXT",
       "Debezium's unavailable.value.placeholder, if it is set")
-      ->check(not_empty);
+      ->check(CheckNotEmpty);
   add("--reject-table",
       options.reject_table,
       "DB.TABLE",
       "gets bad messages; default: they stop it");
   add("--start", options.start, "WHERE", "earliest (default) or latest, for a new source")
       ->transform(CLI::IsMember({"earliest", "latest"}, CLI::ignore_case));
-  add("--skip-to", options.skip_to, "PARTITION:OFFSET", "give up the messages before this one")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  add("--rewind", options.rewind, "PARTITION:FROM:TO", "go back in a partition that was cut back")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  command
-      .add_flag("--ignore-expired-tombstones",
-                options.ignore_expired_tombstones,
-                "only warn if a merge may have missed deletes")
-      ->needs(kafka)
-      ->group("Kafka");
-  command
-      .add_flag("--ignore-tombstones", options.ignore_tombstones, "skip messages without a value")
-      ->needs(kafka)
-      ->group("Kafka");
-  command.add_flag("--until-end", options.until_end, "stop at the end that the topic has now")
-      ->needs(kafka)
-      ->group("Kafka");
+  add_list(
+      "--skip-to", options.skip_to, "PARTITION:OFFSET", "give up the messages before this one");
+  add_list(
+      "--rewind", options.rewind, "PARTITION:FROM:TO", "go back in a partition that was cut back");
+  add_flag("--ignore-expired-tombstones",
+           options.ignore_expired_tombstones,
+           "only warn if a merge may have missed deletes");
+  add_flag("--ignore-tombstones", options.ignore_tombstones, "skip messages without a value");
+  add_flag("--until-end", options.until_end, "stop at the end that the topic has now");
 }
 
-void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
-  Ingest& options = draft.options;
+void AddIngestOptions(CLI::App& command, Ingest& options) {
   command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")->required();
   command.add_option("files", options.files, "default, or -: standard input");
   auto* create = command.add_flag(
       "--create", options.create, "if the table does not exist, infer its columns and create it");
-  command.add_option("--partitioned-by", options.partitioned_by, "with --create: input columns")
-      ->type_name("A,B")
-      ->delimiter(',')
-      ->allow_extra_args(false)
+  AddList(command, "--partitioned-by", options.partitioned_by, "with --create: input columns")
       ->needs(create);
   command
       .add_option(
@@ -164,14 +147,11 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
                    "ignore directories KEY=VALUE in the paths that you give");
   auto* overwrite = command.add_flag(
       "--overwrite", options.overwrite, "replace the table, or the partitions that get rows");
-  command
-      .add_option(
+  AddList(command,
           "--commit-every",
           options.commit_every,
           "rows (10000), time (5s) or both (10000,5s); default: at the end, or 10s from Kafka")
       ->type_name("WHEN")
-      ->delimiter(',')
-      ->allow_extra_args(false)
       ->excludes(overwrite);
   command
       .add_option("--source",
@@ -192,8 +172,7 @@ void AddIngestOptions(CLI::App& command, Draft<Ingest>& draft) {
   AddKafkaOptions(command, options.kafka);
 }
 
-void AddSqlOptions(CLI::App& command, Draft<Sql>& draft) {
-  Sql& options = draft.options;
+void AddSqlOptions(CLI::App& command, Sql& options) {
   auto* statements =
       command.add_option("statements", options.statements, "separated by semicolons");
   command.add_option("-f,--file", options.files, "a script; - is standard input")
@@ -217,18 +196,14 @@ void AddSqlOptions(CLI::App& command, Draft<Sql>& draft) {
 
 }  // namespace
 
-void DefineWrites(CLI::App& app, const Choose& choose) {
-  Add<Sql>(app,
-           choose,
-           "sql",
-           "Runs Hive's SQL from arguments, files, a pipe or a prompt.\n\nExamples:\n"
-           "  skepctl sql\n"
-           "  skepctl sql \"UPDATE sales.orders SET status = 'paid' WHERE id = 1\"\n"
-           "  skepctl sql -f report.sql -o csv > report.csv\n",
-           AddSqlOptions);
-  Add<Ingest>(
-      app,
-      choose,
+void DefineWrites(const CommandGroup& app) {
+  app.Add<Sql>("sql",
+               "Runs Hive's SQL from arguments, files, a pipe or a prompt.\n\nExamples:\n"
+               "  skepctl sql\n"
+               "  skepctl sql \"UPDATE sales.orders SET status = 'paid' WHERE id = 1\"\n"
+               "  skepctl sql -f report.sql -o csv > report.csv\n",
+               AddSqlOptions);
+  app.Add<Ingest>(
       "ingest",
       "Adds rows from CSV, TSV, JSON lines, Parquet, ORC or Avro, or from Kafka.\n\nExamples:\n"
       "  skepctl ingest sales.orders orders.csv --create --partitioned-by order_date\n"
@@ -238,29 +213,23 @@ void DefineWrites(CLI::App& app, const Choose& choose) {
       "--source clicks\n"
       "  skepctl ingest web.clicks --kafka broker:9092 --topic clicks\n",
       AddIngestOptions);
-  Add<Load>(app,
-            choose,
-            "load",
-            "Copies files that are in the table's format into it (LOAD DATA).\n\nExample:\n"
-            "  skepctl load sales.orders/order_date=2026-10-01 part-0.orc part-1.orc\n",
-            [](CLI::App& command, auto& draft) {
-              command
-                  .add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
-                  ->required();
-              command.add_option("files", draft.options.files, "they are not changed")->required();
-              command.add_flag(
-                  "--overwrite", draft.options.overwrite, "replace the table or the partition");
-            });
-  CLI::App& truncate = *app.add_subcommand("truncate", "Removes all rows.");
-  truncate.require_subcommand(1);
-  Add<TruncateTable>(
-      truncate,
-      choose,
+  app.Add<Load>(
+      "load",
+      "Copies files that are in the table's format into it (LOAD DATA).\n\nExample:\n"
+      "  skepctl load sales.orders/order_date=2026-10-01 part-0.orc part-1.orc\n",
+      [](CLI::App& command, auto& options) {
+        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+            ->required();
+        command.add_option("files", options.files, "they are not changed")->required();
+        command.add_flag("--overwrite", options.overwrite, "replace the table or the partition");
+      });
+  const CommandGroup truncate = app.AddGroup("truncate", "Removes all rows.");
+  truncate.Add<TruncateTable>(
       "table",
       "Removes all rows of a table or partition. Running readers keep theirs.\n\nExample:\n"
       "  skepctl truncate table sales.orders/order_date=2026-10-01 --yes\n",
-      [](CLI::App& command, auto& draft) {
-        command.add_option("resource", draft.options.resource, "DB.TABLE or DB.TABLE/PARTITION")
+      [](CLI::App& command, auto& options) {
+        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
             ->required();
       });
 }
