@@ -53,9 +53,7 @@ v1::TableName ProtoName(const TableName& name) {
 }
 
 absl::StatusOr<Resource> ParseResource(std::string_view text, Scope least) {
-  absl::StatusOr<Resource> resource = Parse(text, least);
-  if (!resource.ok()) return AsUsage(resource.status());
-  return resource;
+  return AsUsage(Parse(text, least));
 }
 
 }  // namespace skep::cli

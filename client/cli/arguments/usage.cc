@@ -19,16 +19,14 @@ absl::Status AsUsage(const absl::Status& status) {
   return MakeError(ReasonOf(status), MessageOf(status), std::move(metadata));
 }
 
-absl::Status UsageError(std::string_view message) {
-  return AsUsage(MakeError(ErrorReason::kInvalidRequest, message));
+absl::Status UsageError(std::string_view message, ErrorMetadata metadata) {
+  return AsUsage(MakeError(ErrorReason::kInvalidRequest, message, std::move(metadata)));
 }
 
 bool IsUsage(const absl::Status& status) { return MetadataOf(status).contains(kUsageKey); }
 
 absl::StatusOr<TableName> ParseTableArgument(std::string_view text) {
-  absl::StatusOr<TableName> name = ParseTableName(text);
-  if (!name.ok()) return AsUsage(name.status());
-  return name;
+  return AsUsage(ParseTableName(text));
 }
 
 }  // namespace skep::cli

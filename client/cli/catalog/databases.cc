@@ -21,9 +21,7 @@ Listing MakeDatabases(const v1::ListDatabasesResponse& reply) {
 
 absl::StatusOr<std::string> DatabaseToChange(Run& run, const std::string& text) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
-  absl::StatusOr<std::string> name = MakeDatabaseName(text);
-  if (!name.ok()) return AsUsage(name.status());
-  return name;
+  return AsUsage(MakeDatabaseName(text));
 }
 
 }  // namespace

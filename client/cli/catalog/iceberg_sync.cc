@@ -43,9 +43,8 @@ absl::Status ParseSyncedNames(const IcebergSync& given, iceberg::SyncOptions* op
     return UsageError("give DB.* as both the source and --to, or as neither");
   for (const auto& [text, name] :
        {std::pair(given.source, &options->source), std::pair(given.target, &options->target)}) {
-    const absl::StatusOr<std::string> database = MakeDatabaseName(text.substr(0, text.size() - 2));
-    if (!database.ok()) return AsUsage(database.status());
-    name->database = *database;
+    SKEP_ASSIGN_OR_RETURN(name->database,
+                          AsUsage(MakeDatabaseName(text.substr(0, text.size() - 2))));
   }
   if (options->source != options->target || !given.metastore.uris.empty()) return absl::OkStatus();
   return UsageError("the copies keep their tables' names, so give another database with --to");

@@ -33,8 +33,7 @@ absl::StatusOr<Properties> ParseProperties(const std::vector<std::string>& pairs
   for (const std::string& pair : pairs) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return AsUsage(MakeError(
-          ErrorReason::kInvalidRequest, Printable(pair) + " is not KEY=VALUE", {{"field", "set"}}));
+      return UsageError(Printable(pair) + " is not KEY=VALUE", {{"field", "set"}});
     }
     properties[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
@@ -134,9 +133,8 @@ absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
 absl::StatusOr<int> RunCommand(Run& run, const SetProperties& options) {
   SKEP_ASSIGN_OR_RETURN(TableName name, ParseTableArgument(options.table));
   if (options.properties.empty() && options.unset.empty()) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "nothing to change: give KEY=VALUE or --unset KEY",
-                             {{"field", "properties"}}));
+    return UsageError("nothing to change: give KEY=VALUE or --unset KEY",
+                      {{"field", "properties"}});
   }
   SKEP_ASSIGN_OR_RETURN(const Properties set, ParseProperties(options.properties));
   v1::SetTablePropertiesRequest request;

@@ -10,7 +10,6 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 #include "storage/model/hive/row_order.h"
 
 namespace skep::cli {
@@ -315,10 +314,9 @@ class Compaction {
 absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
   if (options.buckets > 0 &&
       (AsciiLower(options.type) != "rebalance" || options.buckets > acid::kMaxBuckets)) {
-    return AsUsage(MakeError(
-        ErrorReason::kInvalidRequest,
+    return UsageError(
         "--buckets needs --type rebalance and is at most " + std::to_string(acid::kMaxBuckets),
-        {{"field", "buckets"}}));
+        {{"field", "buckets"}});
   }
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
   SKEP_ASSIGN_OR_RETURN(std::vector<std::string> partitions, Partitions(run, resource));

@@ -10,7 +10,6 @@
 #include "client/cli/output/print.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -26,10 +25,9 @@ absl::StatusOr<v1::CompactionState> ParseState(std::string_view given) {
     if (AsciiEqualsIgnoreCase(word, EnumWord(state))) return state;
     names.push_back(AsciiLower(EnumWord(state)));
   }
-  return AsUsage(
-      MakeError(ErrorReason::kInvalidRequest,
-                "there is no state '" + Printable(given) + "'; there are " + JoinText(names, ", "),
-                {{"field", "state"}}));
+  return UsageError(
+      "there is no state '" + Printable(given) + "'; there are " + JoinText(names, ", "),
+      {{"field", "state"}});
 }
 
 // How long the work took, or has been going on.

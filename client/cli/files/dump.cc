@@ -8,15 +8,12 @@
 #include "client/cli/output/exit_codes.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 
 absl::StatusOr<int> RunCommand(Run& run, const Dump& options) {
   if (run.global().OutputOr(Output::kJsonl) != Output::kJsonl) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "dump prints JSON lines only: -o jsonl",
-                             {{"field", "output"}}));
+    return UsageError("dump prints JSON lines only: -o jsonl", {{"field", "output"}});
   }
   client::DumpOptions dump;
   dump.directory = run.AbsolutePath(options.directory);

@@ -11,7 +11,6 @@
 #include "client/cli/output/print.h"
 #include "client/table/orc_rows.h"
 #include "storage/base/status_macros.h"
-#include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 
 namespace skep::cli {
@@ -23,9 +22,8 @@ absl::Status PrintRows(Run& run,
                        const Orc& options) {
   const Output output = run.global().OutputOr(Output::kJsonl);
   if (output != Output::kJson && output != Output::kJsonl) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "rows of a file are printed as JSON only: -o jsonl or json",
-                             {{"field", "output"}}));
+    return UsageError("rows of a file are printed as JSON only: -o jsonl or json",
+                      {{"field", "output"}});
   }
   client::OrcRowsOptions rows;
   rows.length = length;
@@ -59,7 +57,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
         info->kind == fs::EntryKind::kDirectory
             ? " is a directory; name one of its files"
             : " is not a regular file, and ORC needs seeking; copy it to a file";
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest, path + what, {{"path", path}}));
+    return UsageError(path + what, {{"path", path}});
   }
   std::optional<int64_t> length = options.length;
   if (options.length == 0) {
@@ -70,8 +68,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Orc& options) {
     return kDone;
   }
   if (options.from > 0) {
-    return AsUsage(
-        MakeError(ErrorReason::kInvalidRequest, "--from requires --rows", {{"field", "from"}}));
+    return UsageError("--from requires --rows", {{"field", "from"}});
   }
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<fs::RandomAccessFile> file,
                         run.io().fs.OpenForRead(path));

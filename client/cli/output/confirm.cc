@@ -3,7 +3,6 @@
 #include "client/cli/arguments/usage.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -11,9 +10,7 @@ namespace {
 absl::StatusOr<std::string> Ask(Run& run, const std::string& question) {
   Context& io = run.io();
   if (run.global().no_input || !io.in_is_terminal) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             question + " There is no terminal to ask on; give --yes",
-                             {{"field", "yes"}}));
+    return UsageError(question + " There is no terminal to ask on; give --yes", {{"field", "yes"}});
   }
   io.err << question << " " << std::flush;
   std::string line;

@@ -9,7 +9,6 @@
 #include "client/cli/output/separated.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -20,10 +19,9 @@ absl::StatusOr<size_t> FindColumn(const Listing& listing, std::string_view title
     titles.push_back(AsciiLower(listing.columns[i].title));
     if (titles.back() == AsciiLower(title)) return i;
   }
-  return AsUsage(MakeError(
-      ErrorReason::kInvalidRequest,
+  return UsageError(
       "there is no column '" + Printable(title) + "'; there are " + JoinText(titles, ", "),
-      {{"field", "columns"}}));
+      {{"field", "columns"}});
 }
 
 bool IsEmptyInEveryRow(const Listing& listing, size_t column) {

@@ -2,16 +2,14 @@
 
 #include "client/cli/arguments/usage.h"
 #include "storage/base/status_macros.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
 
 absl::Status NoSuchOutput(std::string_view output, const Run& run, std::string_view there_are) {
-  return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                           "-o " + std::string(output) + " does not exist for " + run.words() +
-                               "; there are " + std::string(there_are),
-                           {{"field", "output"}}));
+  return UsageError("-o " + std::string(output) + " does not exist for " + run.words() +
+                        "; there are " + std::string(there_are),
+                    {{"field", "output"}});
 }
 
 }  // namespace

@@ -13,7 +13,6 @@
 #include "skep/table_reader.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 #include "storage/model/temporal.h"
 
 namespace skep::cli {
@@ -22,9 +21,7 @@ namespace {
 absl::StatusOr<Output> RowOutputOf(const Run& run) {
   const Output output = run.global().OutputOr(Output::kTable);
   if (output != Output::kHive && output != Output::kName) return output;
-  return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                           "rows are printed as table, json, jsonl, csv or tsv",
-                           {{"field", "output"}}));
+  return UsageError("rows are printed as table, json, jsonl, csv or tsv", {{"field", "output"}});
 }
 
 absl::StatusOr<HistoryPoint> ParseAsOf(const std::string& text) {

@@ -10,7 +10,6 @@
 #include "client/cli/output/reply.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -153,10 +152,9 @@ absl::StatusOr<v1::Revision> RevisionOf(const std::string& text) {
     revision.set_index(static_cast<int32_t>(*index));
     return revision;
   }
-  return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                           "--after " + Printable(text) +
-                               " is not a revision; give its number as printed, such as 41 or 41.3",
-                           {{"field", "after"}}));
+  return UsageError("--after " + Printable(text) +
+                        " is not a revision; give its number as printed, such as 41 or 41.3",
+                    {{"field", "after"}});
 }
 
 absl::StatusOr<v1::WatchEventsRequest> RequestOf(const WatchEvents& options) {
@@ -167,10 +165,9 @@ absl::StatusOr<v1::WatchEventsRequest> RequestOf(const WatchEvents& options) {
   for (const std::string& text : options.tables) {
     SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(text, Scope::kDatabase));
     if (!resource.partition.empty()) {
-      return AsUsage(
-          MakeError(ErrorReason::kInvalidRequest,
-                    "--table takes DB or DB.TABLE: a partition's events are reported for its table",
-                    {{"field", "table"}}));
+      return UsageError(
+          "--table takes DB or DB.TABLE: a partition's events are reported for its table",
+          {{"field", "table"}});
     }
     if (resource.table.empty()) {
       request.add_databases(resource.database);
@@ -187,9 +184,7 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
   const Output output = run.global().OutputOr(Output::kTable);
   const bool json = output == Output::kJson || output == Output::kJsonl;
   if (!json && output != Output::kTable) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "watch events prints text, or JSON lines with --json",
-                             {{"field", "output"}}));
+    return UsageError("watch events prints text, or JSON lines with --json", {{"field", "output"}});
   }
   SKEP_ASSIGN_OR_RETURN(const auto request, RequestOf(options));
   int64_t left = run.global().limit;

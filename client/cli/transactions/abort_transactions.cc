@@ -10,7 +10,6 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -91,9 +90,8 @@ absl::StatusOr<v1::AbortTransactionsResponse> AbortAll(Run& run,
 absl::StatusOr<int> RunCommand(Run& run, const AbortTransactions& options) {
   const bool bulk = options.ids.empty();
   if (bulk && options.user.empty() && !options.older_than.has_value()) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "no transactions specified; give ids, --user or --older-than",
-                             {{"field", "ids"}}));
+    return UsageError("no transactions specified; give ids, --user or --older-than",
+                      {{"field", "ids"}});
   }
   std::vector<Target> targets;
   if (bulk) {

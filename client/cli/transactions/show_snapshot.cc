@@ -102,10 +102,10 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowSnapshot& options) {
     return kDone;
   }
   if (options.txn != 0) {
-    return AsUsage(MakeError(ErrorReason::kInvalidRequest,
-                             "cannot show another transaction's write ids, because that would pin "
-                             "the table for it. Give --txn or a table, not both",
-                             {{"field", "txn"}}));
+    return UsageError(
+        "cannot show another transaction's write ids, because that would pin "
+        "the table for it. Give --txn or a table, not both",
+        {{"field", "txn"}});
   }
   SKEP_ASSIGN_OR_RETURN(TableName table, ParseTableArgument(options.table));
   SKEP_RETURN_IF_ERROR(ShowWriteIds(run, table));

@@ -11,7 +11,6 @@
 #include "client/cli/transactions/transactions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -93,10 +92,9 @@ absl::StatusOr<v1::ListTransactionsResponse> ListTransactions(Run& run,
   for (const std::string& state : options.states) {
     std::string word = AsciiLower(state);
     if (word != "open" && word != "aborted") {
-      return AsUsage(
-          MakeError(ErrorReason::kInvalidRequest,
-                    "there is no state '" + Printable(state) + "' to list; there are open, aborted",
-                    {{"field", "state"}}));
+      return UsageError(
+          "there is no state '" + Printable(state) + "' to list; there are open, aborted",
+          {{"field", "state"}});
     }
     request.add_states(word == "open" ? v1::TRANSACTION_STATE_OPEN : v1::TRANSACTION_STATE_ABORTED);
   }
