@@ -72,10 +72,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AlterTable& options) {
     SKEP_ASSIGN_OR_RETURN(
         const Answer answer,
         Confirm(run, "Drop columns of " + name.ToString() + " with their values?"));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was changed");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "changed");
   }
   SKEP_ASSIGN_OR_RETURN(const auto columns,
                         session->AlterColumns(name, changes, run.lock_options(), dry_run));

@@ -122,10 +122,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropPartitions& options) {
     SKEP_ASSIGN_OR_RETURN(
         const Answer answer,
         Confirm(run, "Drop " + what + " of " + table.ToString() + " with all rows?"));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was dropped");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "dropped");
     SKEP_RETURN_IF_ERROR(session->DropPartitions(table, names, run.lock_options()).status());
   }
   SKEP_RETURN_IF_ERROR(

@@ -189,10 +189,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
                           Confirm(run,
                                   fmt::format("Promote {}? They stop following their source.",
                                               Printable(JoinText(options.tables, ", ")))));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was promoted");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "promoted");
   }
   SKEP_ASSIGN_OR_RETURN(auto promoted, client::PromoteReplicas(*session, run.io().fs, promotion));
   Json tables = Json::array();
@@ -224,10 +221,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Failback& options) {
                                               Printable(JoinText(options.tables, ", ")),
                                               options.target,
                                               run.endpoint())));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was changed");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "changed");
     auto result = client::FailBack(*second, *first, run.io().fs, plan, replication);
     SKEP_RETURN_IF_ERROR(
         Annotate(result.status(), "the failback is unfinished, and resumes if run again"));

@@ -164,10 +164,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
     return kDone;
   }
   SKEP_ASSIGN_OR_RETURN(Answer answer, Confirm(run, "Drop " + what + "?"));
-  if (answer == Answer::kNo) {
-    run.Say("nothing was dropped");
-    return kFailed;
-  }
+  if (answer == Answer::kNo) return Declined(run, "dropped");
   SKEP_RETURN_IF_ERROR(session->DropTable(name, {options.purge, run.lock_options()}));
   const Json reply = {
       {"dropped", name.ToString()}, {"tableId", table.id.ToString()}, {"location", table.location}};

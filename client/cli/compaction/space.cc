@@ -84,10 +84,7 @@ absl::StatusOr<int> TrimAfterAsking(Run& run,
     if (!run.global().yes) run.io().err << DescribeTrim(reply, "would delete");
     SKEP_ASSIGN_OR_RETURN(const Answer answer,
                           Confirm(run, "Delete " + TrimmedSize(reply) + question));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was changed");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "changed");
     request.set_validate_only(false);
     *request.mutable_until() = reply.until();
     SKEP_ASSIGN_OR_RETURN(reply, patient->Call(request));

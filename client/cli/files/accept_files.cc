@@ -63,10 +63,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
         Confirm(run,
                 "Accept these? Rows of missing files are lost, rows that they deleted or replaced "
                 "may return, and unexpected and changed files are read."));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was accepted");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "accepted");
     SKEP_ASSIGN_OR_RETURN(reply, auditor.Accept(target.name(), target.partition));
   }
   SKEP_ASSIGN_OR_RETURN(Json json, JsonOf(reply));

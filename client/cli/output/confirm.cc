@@ -1,6 +1,7 @@
 #include "client/cli/output/confirm.h"
 
 #include "client/cli/arguments/usage.h"
+#include "client/cli/output/exit_codes.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -33,6 +34,11 @@ absl::StatusOr<Answer> ConfirmByTyping(Run& run,
   if (run.global().yes) return Answer::kYes;
   SKEP_ASSIGN_OR_RETURN(std::string answer, Ask(run, question + " Type " + word + " to continue:"));
   return answer == word ? Answer::kYes : Answer::kNo;
+}
+
+int Declined(Run& run, const std::string& done) {
+  run.Say("nothing was " + done);
+  return kFailed;
 }
 
 }  // namespace skep::cli

@@ -19,4 +19,7 @@ absl::StatusOr<Answer> ConfirmByTyping(Run& run,
                                        const std::string& question,
                                        const std::string& word);
 
+// Ends a command after a no: says "nothing was `done`", and returns the exit code.
+int Declined(Run& run, const std::string& done);
+
 }  // namespace skep::cli

@@ -343,10 +343,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Erase& options) {
               fmt::format("Erase {} of {}, and all of its history? This cannot be undone.",
                           Counted(matches, "row"),
                           name.ToString())));
-  if (answer == Answer::kNo) {
-    run.Say("nothing was erased");
-    return kFailed;
-  }
+  if (answer == Answer::kNo) return Declined(run, "erased");
   SKEP_RETURN_IF_ERROR(job.Execute(matches));
   return job.Report(matches);
 }

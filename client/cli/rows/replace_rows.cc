@@ -46,10 +46,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TruncateTable& options) {
   const bool dry_run = run.global().dry_run;
   if (!dry_run) {
     SKEP_ASSIGN_OR_RETURN(const Answer answer, Confirm(run, "Remove all rows of " + name + "?"));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was removed");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "removed");
   }
   SKEP_ASSIGN_OR_RETURN(
       const auto partitions,

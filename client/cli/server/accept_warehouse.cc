@@ -40,10 +40,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options) {
                   "table is registered."
                 : "Take what is there now for the warehouse? Rows that it lacks are lost, and the "
                   "former storage is refused from then on."));
-    if (answer == Answer::kNo) {
-      run.Say("nothing was accepted");
-      return kFailed;
-    }
+    if (answer == Answer::kNo) return Declined(run, "accepted");
     v1::AcceptWarehouseRequest request;
     request.set_root(root);
     SKEP_RETURN_IF_ERROR(run.Call(std::move(request)).status());

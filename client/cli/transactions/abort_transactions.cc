@@ -110,10 +110,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AbortTransactions& options) {
     return kDone;
   }
   SKEP_ASSIGN_OR_RETURN(Answer answer, AskAbout(run, targets, bulk));
-  if (answer == Answer::kNo) {
-    run.Say("nothing was aborted");
-    return kFailed;
-  }
+  if (answer == Answer::kNo) return Declined(run, "aborted");
   SKEP_ASSIGN_OR_RETURN(const auto reply, AbortAll(run, targets));
   std::string text;
   for (const int64_t id : reply.aborted()) text += fmt::format("{}  aborted\n", id);

@@ -49,10 +49,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ReleaseLock& options) {
               ends_a_transaction
                   ? "Release it? Its transaction will have to abort, and its writes will be lost."
                   : "Release it?"));
-  if (yes == Answer::kNo) {
-    run.Say("nothing was released");
-    return kFailed;
-  }
+  if (yes == Answer::kNo) return Declined(run, "released");
   v1::ReleaseLockRequest request;
   request.set_lock_id(options.lock);
   request.set_force(options.force);
