@@ -297,19 +297,17 @@ std::string NearestFlag(const CLI::App& root, const std::vector<std::string>& ar
   return "";
 }
 
+template <class... Options>
+bool IsOneOf(const Command& command) {
+  return (std::holds_alternative<Options>(command) || ...);
+}
+
 // Rows in another order than was asked for are worse than an error.
 std::string SortMisfit(const Invocation& invocation) {
   if (invocation.global.sort.empty()) return {};
-  const bool lists = std::visit(
-      [](const auto& command) {
-        using AnyCommand = std::decay_t<decltype(command)>;
-        return std::is_same_v<AnyCommand, ShowTransactions> ||
-               std::is_same_v<AnyCommand, ShowLocks> ||
-               std::is_same_v<AnyCommand, ShowCompactions> ||
-               std::is_same_v<AnyCommand, ShowTables> || std::is_same_v<AnyCommand, ShowDeltas> ||
-               std::is_same_v<AnyCommand, TrashList>;
-      },
-      invocation.command);
+  const bool lists =
+      IsOneOf<ShowTransactions, ShowLocks, ShowCompactions, ShowTables, ShowDeltas, TrashList>(
+          invocation.command);
   if (!lists) {
     return "--sort applies to show transactions, locks, compactions, tables and deltas; " +
            invocation.words + " cannot be sorted.";
@@ -329,11 +327,6 @@ std::vector<std::string> JoinWatchInterval(std::vector<std::string> arguments) {
   *watch += "=" + watch[1];
   arguments.erase(watch + 1);
   return arguments;
-}
-
-template <class... Options>
-bool IsOneOf(const Command& command) {
-  return (std::holds_alternative<Options>(command) || ...);
 }
 
 }  // namespace

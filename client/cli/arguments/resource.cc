@@ -39,13 +39,6 @@ absl::StatusOr<Resource> Parse(std::string_view text, Scope least) {
 
 }  // namespace
 
-std::string Resource::ToString() const {
-  std::string text = database;
-  if (!table.empty()) text += "." + table;
-  if (!partition.empty()) text += "/" + partition;
-  return text;
-}
-
 v1::TableName ProtoName(const TableName& name) {
   v1::TableName proto;
   wire::ToProto(name, &proto);

@@ -5,6 +5,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "storage/model/lock.h"
 #include "storage/model/names.h"
 
 #include "proto/skep/v1/table.pb.h"
@@ -12,12 +13,7 @@
 namespace skep::cli {
 
 // DB[.TABLE[/PART]] as given on the command line; names in canonical form.
-struct Resource {
-  std::string database;
-  std::string table;      // empty: the database
-  std::string partition;  // empty: the table
-
-  std::string ToString() const;
+struct Resource : LockResource {
   TableName name() const { return {database, table}; }
 };
 

@@ -9,6 +9,7 @@
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/session/table_wire.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -34,10 +35,7 @@ absl::StatusOr<v1::CheckFilesResponse> FindDifferences(Run& run,
                                                        const Resource& target) {
   SKEP_ASSIGN_OR_RETURN(auto known, auditor.Check(target.name(), target.partition));
   if (known.problem_count() > 0) return known;
-  v1::GetTableRequest request;
-  *request.mutable_name() = ProtoName(target.name());
-  request.set_knows_partition_storage(true);
-  SKEP_ASSIGN_OR_RETURN(const auto found, run.Call(request));
+  SKEP_ASSIGN_OR_RETURN(const auto found, run.Call(client::RequestForTable(target.name())));
   SKEP_ASSIGN_OR_RETURN(const auto suspects,
                         FindSuspectFiles(run, found.table(), target.partition));
   if (suspects.empty()) return known;

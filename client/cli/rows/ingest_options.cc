@@ -31,7 +31,7 @@ absl::Status SetCommitEvery(const std::vector<std::string>& values, ingest::Inge
   return absl::OkStatus();
 }
 
-absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Ingest& options) {
+absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Run& run, const Ingest& options) {
   using ingest::InputFormat;
   static const auto* const formats =
       new std::map<std::string, InputFormat>{{"", InputFormat::kDetect},
@@ -65,6 +65,9 @@ absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Ingest& options) {
   if (options.binary == "hex") input.binary = ingest::BinaryEncoding::kHex;
   if (options.binary == "base64") input.binary = ingest::BinaryEncoding::kBase64;
   if (options.binary == "escaped") input.binary = ingest::BinaryEncoding::kEscaped;
+  if (!input.null_text) input.null_text = run.global().null_text;
+  input.empty_as_null = run.global().empty_as_null;
+  if (input.empty_as_null && input.null_text) return UsageError("--empty-as-null excludes --null");
   return input;
 }
 
@@ -80,14 +83,6 @@ absl::StatusOr<client::MergeOptions> MergeOptionsOf(const Run& run, const Ingest
   if (merge.memory >= 1'000'000) return merge;
   return UsageError("--memory-limit takes a size of at least 1MB, such as 2GB, not '" +
                     Printable(options.memory_limit) + "'");
-}
-
-absl::StatusOr<ingest::InputOptions> InputOptionsOf(Run& run, const Ingest& options) {
-  SKEP_ASSIGN_OR_RETURN(ingest::InputOptions input, InputOptionsOf(options));
-  if (!input.null_text) input.null_text = run.global().null_text;
-  input.empty_as_null = run.global().empty_as_null;
-  if (input.empty_as_null && input.null_text) return UsageError("--empty-as-null excludes --null");
-  return input;
 }
 
 }  // namespace

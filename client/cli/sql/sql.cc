@@ -11,7 +11,6 @@
 
 #include <fmt/format.h>
 
-#include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/error_text.h"
@@ -25,6 +24,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/lock.h"
 
 namespace skep::cli {
 namespace {
@@ -47,7 +47,7 @@ absl::Status ShowActivity(Run& run, const sql::Activity& activity) {
     invocation.global.output = Output::kWide;
   Run show(run.io(), invocation);
   const std::string resource =
-      Resource{activity.table.database, activity.table.table, activity.partition}.ToString();
+      LockResource{activity.table.database, activity.table.table, activity.partition}.ToString();
   if (activity.kind == Kind::kLocks) return RunCommand(show, ShowLocks{resource}).status();
   if (activity.kind == Kind::kCompactions)
     return RunCommand(show, ShowCompactions{resource}).status();

@@ -4,6 +4,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/hive_output.h"
 #include "client/cli/output/print.h"
+#include "proto/wire/lock_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -68,9 +69,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowLocks& options) {
   v1::ListLocksRequest request;
   if (!options.resource.empty()) {
     SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kDatabase));
-    request.mutable_resource()->set_database(resource.database);
-    request.mutable_resource()->set_table(resource.table);
-    request.mutable_resource()->set_partition(resource.partition);
+    wire::ToProto(resource, request.mutable_resource());
   }
   request.set_txn_id(options.txn);
   request.set_waiting_only(options.waiting);
