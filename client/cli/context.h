@@ -5,6 +5,7 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <absl/status/statusor.h>
 
@@ -83,6 +84,8 @@ class Run {
   void Say(const std::string& line);
   // A warning on stderr, also with -q: the result may be incomplete.
   void Warn(const std::string& message);
+  // "skepctl: cannot `what`: …" on stderr, with the details if -v was given.
+  void PrintError(std::string_view what, const absl::Status& status);
   // Resolves a path argument against the working directory. An empty path stays empty.
   std::string AbsolutePath(const std::string& path) const;
 

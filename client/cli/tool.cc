@@ -6,7 +6,6 @@
 #include "client/cli/arguments/command_line.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
-#include "client/cli/output/error_text.h"
 #include "client/cli/output/exit_codes.h"
 #include "storage/base/text.h"
 
@@ -43,12 +42,7 @@ int RunOnce(const Invocation& invocation, Context& context) {
     return kFailed;
   }
   if (code.ok()) return *code;
-  const std::string endpoint =
-      invocation.global.endpoint.empty() ? context.endpoint : invocation.global.endpoint;
-  context.err << ErrorText(Deed(invocation.words),
-                           code.status(),
-                           endpoint,
-                           invocation.global.verbose ? Detail::kVerbose : Detail::kShort);
+  run.PrintError(Deed(invocation.words), code.status());
   return IsUsage(code.status()) ? kUsage : ExitCodeOf(code.status());
 }
 

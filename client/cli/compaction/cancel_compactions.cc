@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
-#include "client/cli/output/error_text.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "storage/base/status_macros.h"
@@ -30,10 +29,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
     const auto answer = dry_run ? CallWithId<v1::GetCompactionRequest>(run, id)
                                 : CallWithId<v1::CancelCompactionRequest>(run, id);
     if (!answer.ok()) {
-      run.io().err << ErrorText(fmt::format("cancel compaction {}", id),
-                                answer.status(),
-                                run.endpoint(),
-                                run.global().verbose ? Detail::kVerbose : Detail::kShort);
+      run.PrintError(fmt::format("cancel compaction {}", id), answer.status());
       code = ExitCodeOf(answer.status());
       continue;
     }

@@ -13,7 +13,6 @@
 
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
-#include "client/cli/output/error_text.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/row_printer.h"
 #include "client/cli/sql/line_editor.h"
@@ -249,10 +248,7 @@ class SqlShell {
   }
 
   void Fail(const std::string& what, const absl::Status& status) {
-    run_.io().err << ErrorText("run " + what,
-                               status,
-                               run_.endpoint(),
-                               run_.global().verbose ? Detail::kVerbose : Detail::kShort);
+    run_.PrintError("run " + what, status);
     if (exit_code_ == kDone) exit_code_ = ExitCodeOf(status);
   }
 
