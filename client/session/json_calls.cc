@@ -1,4 +1,4 @@
-#include "client/session/json_calls.h"
+// Session::Call and Session::List: calls by name, with messages in protobuf's JSON mapping.
 
 #include <memory>
 #include <utility>
@@ -73,19 +73,16 @@ absl::StatusOr<Prepared> Prepare(std::string_view name, std::string_view request
 
 }  // namespace
 
-absl::StatusOr<std::string> JsonCalls::Call(std::string_view method,
-                                            std::string_view request_json) {
-  SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request_json));
+absl::StatusOr<std::string> Session::Call(const std::string& method, const std::string& request) {
+  SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request));
   SKEP_RETURN_IF_ERROR(
-      session_.caller().Call(call.path, call.request, call.response, session_.CallDeadline()));
+      impl_->caller().Call(call.path, call.request, call.response, impl_->CallDeadline()));
   return MessageToJson(*call.response);
 }
 
-absl::StatusOr<std::string> JsonCalls::List(std::string_view method,
-                                            std::string_view request_json,
-                                            int64_t limit) {
-  SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request_json));
-  SKEP_RETURN_IF_ERROR(session_.ListPages(call.path, call.request, limit, *call.response));
+absl::StatusOr<std::string> Session::List(const std::string& method, const std::string& request) {
+  SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request));
+  SKEP_RETURN_IF_ERROR(impl_->ListPages(call.path, call.request, /*limit=*/0, *call.response));
   return MessageToJson(*call.response);
 }
 

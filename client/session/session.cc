@@ -7,7 +7,6 @@
 
 #include "client/session/check_text.h"
 #include "client/session/event_watch.h"
-#include "client/session/json_calls.h"
 #include "client/session/message_json.h"
 #include "client/session/pending_compaction.h"
 #include "client/session/remote_transaction.h"
@@ -160,14 +159,6 @@ absl::Status Session::CancelCompaction(CompactionId id) {
   v1::CancelCompactionRequest request;
   request.set_compaction_id(id.value());
   return impl_->Call(std::move(request)).status();
-}
-
-absl::StatusOr<std::string> Session::Call(const std::string& method, const std::string& request) {
-  return JsonCalls(*impl_).Call(method, request);
-}
-
-absl::StatusOr<std::string> Session::List(const std::string& method, const std::string& request) {
-  return JsonCalls(*impl_).List(method, request, 0);
 }
 
 absl::Status Session::WatchEvents(const std::string& request,

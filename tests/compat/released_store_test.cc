@@ -14,7 +14,6 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "client/session/json_calls.h"
 #include "skep/session.h"
 #include "storage/fs/unique_fd.h"
 #include "storage/meta/sqlite/sqlite_store.h"
@@ -86,7 +85,7 @@ class ReleasedStore : public ::testing::TestWithParam<std::tuple<std::string, st
   }
 
   absl::StatusOr<std::string> Try(const std::string& method, const json& request) {
-    return client::JsonCalls(session_->impl()).Call(method, request.dump());
+    return session_->Call(method, request.dump());
   }
   json Call(const std::string& method, const json& request = json::object()) {
     const absl::StatusOr<std::string> response = Try(method, request);

@@ -2,7 +2,6 @@
 
 #include <arrow/api.h>
 
-#include "client/session/json_calls.h"
 #include "client/session/session_impl.h"
 #include "skep/table_writer.h"
 #include "storage/base/text.h"
@@ -61,7 +60,7 @@ void BadInputTest::TearDown() {
 
 absl::StatusOr<std::string> BadInputTest::Call(const std::string& method,
                                                const std::string& request) {
-  return client::JsonCalls(session_->impl()).Call(method, request);
+  return session_->Call(method, request);
 }
 
 void BadInputTest::ExpectRefused(const Refused& call) {

@@ -1,5 +1,3 @@
-#include "client/session/json_calls.h"
-
 #include <nlohmann/json.hpp>
 
 #include "tests/client/session/fakes.h"
@@ -18,7 +16,7 @@ using Json = nlohmann::json;
 using List = v1::ListTransactionsRequest;
 
 struct JsonWorld : World {
-  JsonWorld() : session(NewSession()), json(session->impl()) {}
+  JsonWorld() : session(NewSession()) {}
 
   // 2 500 transactions, served in pages of the size asked for, capped at 1 000.
   void ServePages() {
@@ -32,7 +30,6 @@ struct JsonWorld : World {
   }
 
   std::unique_ptr<Session> session;
-  JsonCalls json;
 };
 
 TEST(JsonCalls, ShowAllFieldsOfAReply) {
@@ -43,7 +40,7 @@ TEST(JsonCalls, ShowAllFieldsOfAReply) {
     answer.mutable_start_time()->set_seconds(1790812800);
     return Ok();
   });
-  SKEP_ASSERT_OK_AND_ASSIGN(std::string text, world.json.Call("AdminService.GetStatus", "{}"));
+  SKEP_ASSERT_OK_AND_ASSIGN(std::string text, world.session->Call("AdminService.GetStatus", "{}"));
   Json reply = Json::parse(text);
   EXPECT_EQ(reply["version"], "0.1");
   EXPECT_EQ(reply["commitSeq"], "12345678901");
@@ -58,7 +55,7 @@ TEST(JsonCalls, JoinAllPages) {
   world.ServePages();
   SKEP_ASSERT_OK_AND_ASSIGN(
       std::string text,
-      world.json.List("TransactionService.ListTransactions", R"({"user":"ann"})", 0));
+      world.session->List("TransactionService.ListTransactions", R"({"user":"ann"})"));
   Json reply = Json::parse(text);
   ASSERT_EQ(reply["transactions"].size(), 2500u);
   EXPECT_EQ(reply["transactions"][2499]["txnId"], "2500");
@@ -80,20 +77,18 @@ TEST(JsonCalls, StopAtTheLimit) {
     SCOPED_TRACE(c.limit);
     JsonWorld world;
     world.ServePages();
-    SKEP_ASSERT_OK_AND_ASSIGN(
-        std::string text, world.json.List("TransactionService.ListTransactions", "{}", c.limit));
-    Json reply = Json::parse(text);
-    EXPECT_EQ(reply["transactions"].size(), c.shown);
-    EXPECT_EQ(reply["nextPageToken"] != "", c.more);
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto reply, world.session->impl().List(List(), c.limit));
+    EXPECT_EQ(static_cast<size_t>(reply.transactions_size()), c.shown);
+    EXPECT_EQ(!reply.next_page_token().empty(), c.more);
     EXPECT_EQ(world.server.seen.size(), c.calls);
   }
 }
 
 TEST(JsonCalls, GiveCreatingCallsARequestId) {
   JsonWorld world;
-  EXPECT_THAT(
-      world.json.Call("CompactionService.EnqueueCompaction", R"({"type":"COMPACTION_TYPE_MAJOR"})"),
-      testing::IsOk());
+  EXPECT_THAT(world.session->Call("CompactionService.EnqueueCompaction",
+                                  R"({"type":"COMPACTION_TYPE_MAJOR"})"),
+              testing::IsOk());
   v1::EnqueueCompactionRequest sent = world.server.RequestsOf<v1::EnqueueCompactionRequest>().at(0);
   EXPECT_EQ(sent.type(), v1::COMPACTION_TYPE_MAJOR);
   EXPECT_EQ(sent.request_id().size(), 16u);
@@ -101,13 +96,14 @@ TEST(JsonCalls, GiveCreatingCallsARequestId) {
 
 TEST(JsonCalls, RefuseWhatDoesNotExist) {
   JsonWorld world;
-  EXPECT_THAT(world.json.Call("AdminService.Nothing", "{}"),
+  EXPECT_THAT(world.session->Call("AdminService.Nothing", "{}"),
               HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(world.json.Call("GetStatus", "{}"), HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(world.json.Call("AdminService.GetStatus", R"({"x":1})"), HasMessage(HasSubstr("x")));
-  EXPECT_THAT(world.json.Call("AdminService.GetStatus", "{"),
+  EXPECT_THAT(world.session->Call("GetStatus", "{}"), HasReason(ErrorReason::kInvalidRequest));
+  EXPECT_THAT(world.session->Call("AdminService.GetStatus", R"({"x":1})"),
+              HasMessage(HasSubstr("x")));
+  EXPECT_THAT(world.session->Call("AdminService.GetStatus", "{"),
               HasReason(ErrorReason::kInvalidRequest));
-  EXPECT_THAT(world.json.List("AdminService.GetStatus", "{}", 0),
+  EXPECT_THAT(world.session->List("AdminService.GetStatus", "{}"),
               HasMessage(HasSubstr("no pages")));
   EXPECT_TRUE(world.server.seen.empty());
 }
@@ -115,7 +111,7 @@ TEST(JsonCalls, RefuseWhatDoesNotExist) {
 TEST(JsonCalls, PassRefusalsOn) {
   JsonWorld world;
   world.server.On<List>([](const auto&, auto&) { return Refuse(ErrorReason::kNoSuchTable); });
-  EXPECT_THAT(world.json.List("TransactionService.ListTransactions", "{}", 0),
+  EXPECT_THAT(world.session->List("TransactionService.ListTransactions", "{}"),
               HasReason(ErrorReason::kNoSuchTable));
 }
 
