@@ -15,18 +15,6 @@ namespace {
 
 constexpr size_t kIdsPerCall = 10'000;  // the server's limit
 
-absl::Status AbortedStatus(int64_t txn, const std::string& name) {
-  return MakeError(ErrorReason::kTxnAborted,
-                   "transaction " + std::to_string(txn) + " was aborted (" + name +
-                       "). Start the transaction again.",
-                   {{"txnId", std::to_string(txn)}, {"cause", name}});
-}
-
-absl::Status AbortedStatus(int64_t txn, v1::AbortCause wire_cause) {
-  absl::StatusOr<AbortCause> cause = wire::FromProto(wire_cause, "abort_cause");
-  return AbortedStatus(txn, cause.ok() ? std::string(AbortCauseName(*cause)) : "unknown");
-}
-
 }  // namespace
 
 Heartbeater::Heartbeater(Transport& transport, Executor& executor, Clock& clock, Random& random)
@@ -45,28 +33,21 @@ void Heartbeater::Add(std::shared_ptr<Lease> lease) {
 void Heartbeater::Remove(TxnId txn) {
   absl::MutexLock lock(&mutex_);
   leases_.erase(txn.value());
-  if (leases_.empty() && timer_.has_value()) {
-    executor_.Cancel(*timer_);
-    timer_.reset();
-  }
+  CancelIfIdleLocked();
 }
 
 void Heartbeater::EndedByServer(TxnId txn, AbortCause cause) {
   absl::MutexLock lock(&mutex_);
   if (stopped_) return;
-  EndLocked(txn.value(), AbortedStatus(txn.value(), std::string(AbortCauseName(cause))));
-  if (leases_.empty() && timer_.has_value()) {
-    executor_.Cancel(*timer_);
-    timer_.reset();
-  }
+  EndLocked(txn.value(), AbortedBy(txn, cause));
+  CancelIfIdleLocked();
 }
 
 void Heartbeater::Stop() {
   absl::MutexLock lock(&mutex_);
   stopped_ = true;
   leases_.clear();
-  if (timer_.has_value()) executor_.Cancel(*timer_);
-  timer_.reset();
+  CancelIfIdleLocked();
 }
 
 size_t Heartbeater::size() const {
@@ -86,6 +67,12 @@ void Heartbeater::ScheduleLocked(MonoTime when) {
   if (timer_.has_value()) executor_.Cancel(*timer_);
   timer_time_ = when;
   timer_ = executor_.PostAt(when, [this, schedule = ++schedule_] { Beat(schedule); });
+}
+
+void Heartbeater::CancelIfIdleLocked() {
+  if (!leases_.empty() || !timer_.has_value()) return;
+  executor_.Cancel(*timer_);
+  timer_.reset();
 }
 
 void Heartbeater::Beat(uint64_t schedule) {
@@ -140,7 +127,8 @@ void Heartbeater::Answered(const Sent& sent, const absl::Status& status) {
     if (found != leases_.end()) found->second->Renew(sent.time);
   }
   for (const auto& ended : sent.response->aborted()) {
-    EndLocked(ended.txn_id(), AbortedStatus(ended.txn_id(), ended.abort_cause()));
+    const auto cause = wire::FromProto(ended.abort_cause(), "abort_cause");
+    EndLocked(ended.txn_id(), AbortedBy(TxnId(ended.txn_id()), cause));
   }
   for (int64_t txn : sent.response->committed()) {
     EndLocked(txn,
@@ -154,10 +142,7 @@ void Heartbeater::Answered(const Sent& sent, const absl::Status& status) {
                         "the server does not know transaction " + std::to_string(txn),
                         {{"txnId", std::to_string(txn)}}));
   }
-  if (leases_.empty() && timer_.has_value()) {
-    executor_.Cancel(*timer_);
-    timer_.reset();
-  }
+  CancelIfIdleLocked();
 }
 
 void Heartbeater::EndLocked(int64_t txn, absl::Status final) {

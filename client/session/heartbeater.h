@@ -53,6 +53,7 @@ class Heartbeater {
   void Beat(uint64_t schedule);
   void Answered(const Sent& sent, const absl::Status& status);
   void ScheduleLocked(MonoTime when) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void CancelIfIdleLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::chrono::nanoseconds PeriodLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void EndLocked(int64_t txn, absl::Status final) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

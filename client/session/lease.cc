@@ -34,6 +34,14 @@ absl::Status Lease::Check() const {
       {{"txnId", txn_.ToString()}, {"cause", "timeout"}});
 }
 
+absl::Status AbortedBy(TxnId txn, const absl::StatusOr<AbortCause>& cause) {
+  const std::string name(cause.ok() ? AbortCauseName(*cause) : "unknown");
+  return MakeError(
+      ErrorReason::kTxnAborted,
+      "transaction " + txn.ToString() + " was aborted (" + name + "). Start the transaction again.",
+      {{"txnId", txn.ToString()}, {"cause", name}});
+}
+
 bool IsLeaseExpiry(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kTxnAborted && MetadataOf(status)["cause"] == "timeout";
 }

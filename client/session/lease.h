@@ -5,10 +5,12 @@
 
 #include <absl/base/thread_annotations.h>
 #include <absl/status/status.h>
+#include <absl/status/statusor.h>
 #include <absl/synchronization/mutex.h>
 
 #include "storage/base/clock.h"
 #include "storage/model/ids.h"
+#include "storage/model/txn.h"
 
 namespace skep::client {
 
@@ -46,6 +48,9 @@ class Lease {
   MonoTime renewed_ ABSL_GUARDED_BY(mutex_);
   absl::Status final_ ABSL_GUARDED_BY(mutex_);
 };
+
+// What the calls of an aborted transaction answer. An error as `cause` stands for an unknown one.
+absl::Status AbortedBy(TxnId txn, const absl::StatusOr<AbortCause>& cause);
 
 // Whether `status` says that a transaction was aborted because its lease ran out.
 bool IsLeaseExpiry(const absl::Status& status);

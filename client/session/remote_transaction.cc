@@ -34,13 +34,6 @@ constexpr std::string_view kTakesNoMore = "accepts no more operations; begin ano
 constexpr std::string_view kTooLateToAbort =
     "can no longer be aborted; undo its writes in another transaction";
 
-absl::Status AbortedBy(TxnId txn, std::string_view cause) {
-  return MakeError(ErrorReason::kTxnAborted,
-                   "transaction " + txn.ToString() + " was aborted (" + std::string(cause) +
-                       "). Start the transaction again.",
-                   {{"txnId", txn.ToString()}, {"cause", std::string(cause)}});
-}
-
 // If the list of files makes the request too large, the server finds them itself.
 absl::Status SendCommit(Caller& caller, v1::CommitTransactionRequest request, MonoTime deadline) {
   constexpr size_t kAlwaysAccepted = 32 << 10;
@@ -251,7 +244,7 @@ absl::StatusOr<TransactionState> RemoteTransaction::QueryOutcome() {
     case v1::TRANSACTION_STATE_ABORTED: {
       absl::StatusOr<AbortCause> cause =
           wire::FromProto(answer->transaction().abort_cause(), "abort_cause");
-      End(Phase::kAborted, AbortedBy(id(), cause.ok() ? AbortCauseName(*cause) : "unknown"));
+      End(Phase::kAborted, AbortedBy(id(), cause));
       return TransactionState::kAborted;
     }
     case v1::TRANSACTION_STATE_OPEN:
@@ -288,7 +281,7 @@ absl::Status RemoteTransaction::Abort(milliseconds deadline) {
     End(Phase::kCommitted, absl::OkStatus());
     return AlreadyCommitted(id(), kTooLateToAbort);
   }
-  End(Phase::kAborted, AbortedBy(id(), AbortCauseName(AbortCause::kUser)));
+  End(Phase::kAborted, AbortedBy(id(), AbortCause::kUser));
   if (answer.ok()) return absl::OkStatus();
   return Annotate(answer.status(),
                   "transaction " + id().ToString() +
@@ -302,7 +295,7 @@ absl::Status RemoteTransaction::AbortBatch(
   v1::AbortTransactionsRequest request;
   for (const auto& txn : batch) {
     request.add_txn_ids(txn->id().value());
-    txn->End(Phase::kAborted, AbortedBy(txn->id(), AbortCauseName(AbortCause::kUser)));
+    txn->End(Phase::kAborted, AbortedBy(txn->id(), AbortCause::kUser));
   }
   SessionImpl& session = *batch.front()->session_;
   return session.caller().Call(std::move(request), session.clock().MonoNow() + deadline).status();
