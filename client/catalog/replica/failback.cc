@@ -10,6 +10,7 @@
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/compact/trash/past_scan.h"
 #include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
@@ -93,14 +94,9 @@ class FailbackPlanner {
   }
 
   absl::Status CheckPromoted() const {
-    for (const TableName& name : choice_.names) {
-      const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
-        return one.Contains(table.name);
-      };
-      if (std::ranges::any_of(promoted_, matches)) continue;
+    if (const auto text = choice_.FindUnmatched(Transformed(promoted_, &TableInfo::name))) {
       return CannotFailBack(
-          name.database + "." + (name.table.empty() ? "*" : name.table) +
-          " names no transactional table or view; give the promoted site with --endpoint");
+          *text + " names no transactional table or view; give the promoted site with --endpoint");
     }
     std::set<TableId> copied;  // by a failback that was interrupted
     for (const TableInfo& table : at_first_.tables)

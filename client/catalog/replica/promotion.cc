@@ -7,6 +7,7 @@
 #include "client/session/session_impl.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/model/errors.h"
 #include "storage/table/fenced_file_system.h"
@@ -19,18 +20,13 @@ absl::StatusOr<std::vector<TableInfo>> FindReplicas(Session& session, const Tabl
   std::erase_if(tables, [&](const TableInfo& table) {
     return !choice.Contains(table.name) || !IsReplica(table);
   });
-  for (const TableName& name : choice.names) {
-    const TableChoice one{{name}};
-    if (std::ranges::any_of(tables, [&](const auto& table) { return one.Contains(table.name); }))
-      continue;
-    const std::string text = name.table.empty() ? name.database + ".*" : name.ToString();
-    return MakeError(ErrorReason::kNoSuchTable,
-                     text +
-                         " names no replica on this server; it may be promoted already, or "
-                         "else give the replica's server with --endpoint",
-                     {{"table", text}});
-  }
-  return tables;
+  const auto text = choice.FindUnmatched(Transformed(tables, &TableInfo::name));
+  if (!text) return tables;
+  return MakeError(ErrorReason::kNoSuchTable,
+                   *text +
+                       " names no replica on this server; it may be promoted already, or "
+                       "else give the replica's server with --endpoint",
+                   {{"table", *text}});
 }
 
 // A replica that has a replica at its own source is the copy that a failback has made.

@@ -33,6 +33,15 @@ std::set<std::string> TableChoice::Databases() const {
   return databases;
 }
 
+std::optional<std::string> TableChoice::FindUnmatched(const std::vector<TableName>& tables) const {
+  for (const TableName& name : names) {
+    const TableChoice one{{name}};
+    if (std::ranges::none_of(tables, [&](const TableName& table) { return one.Contains(table); }))
+      return name.table.empty() ? name.database + ".*" : name.ToString();
+  }
+  return std::nullopt;
+}
+
 absl::StatusOr<std::vector<TableInfo>> ListTablesAndViews(Session& session,
                                                           const std::string& database) {
   v1::ListTablesRequest request;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,6 +29,8 @@ struct TableChoice {
 
   bool Contains(const TableName& name) const;
   std::set<std::string> Databases() const;
+  // The first name that stands for none of `tables`, as DB.TABLE or DB.*.
+  std::optional<std::string> FindUnmatched(const std::vector<TableName>& tables) const;
 };
 
 // With views, as of now. An empty database means all.

@@ -16,6 +16,7 @@
 #include "skep/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/model/errors.h"
 #include "storage/table/fenced_file_system.h"
 
@@ -122,19 +123,13 @@ class ReplicationRound {
                              "source, or was promoted; rename it there, or to go back after a "
                              "promotion, use `skepctl failback`");
     }
-    for (const TableName& name : options_.tables.names) {
-      const auto matches = [one = TableChoice{{name}}](const TableInfo& table) {
-        return one.Contains(table.name);
-      };
-      if (std::ranges::any_of(snapshot().tables, matches) ||
-          std::ranges::any_of(dropped_, [&](const TableInfo* table) { return matches(*table); }))
-        continue;
-      const std::string text = name.table.empty() ? name.database + ".*" : name.ToString();
-      return MakeError(ErrorReason::kNoSuchTable,
-                       text + " names no table of the source; see `skepctl show tables`",
-                       {{"table", text}});
-    }
-    return absl::OkStatus();
+    std::vector<TableName> known = Transformed(snapshot().tables, &TableInfo::name);
+    for (const TableInfo* table : dropped_) known.push_back(table->name);
+    const auto text = options_.tables.FindUnmatched(known);
+    if (!text) return absl::OkStatus();
+    return MakeError(ErrorReason::kNoSuchTable,
+                     *text + " names no table of the source; see `skepctl show tables`",
+                     {{"table", *text}});
   }
 
   // A store loses only its newest write batches. So a source that knows the transaction of a
