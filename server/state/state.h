@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,47 +10,10 @@
 
 #include "server/state/commands.h"
 #include "server/state/events.h"
-#include "server/state/notifications/notification_log.h"
+#include "server/state/options.h"
 #include "storage/model/stored_state.h"
-#include "storage/model/trino_mode.h"
 
 namespace skep::state {
-
-struct Options {
-  std::chrono::milliseconds txn_timeout{300'000};
-  // Of REPL_CREATED transactions: longer than the source keeps what it still has to send (TMO-10).
-  std::chrono::milliseconds replication_timeout = std::chrono::hours(24 * 11);
-  int64_t max_open_txns = 100'000;
-  int64_t max_open_txns_per_user = 0;  // 0: no limit but that of all
-  int64_t max_batch = 1'000;
-  int64_t max_lock_components = 10'000;
-  // How long a request that waits lets requests for SHARED_READ alone pass; 0: never (LCQ-1).
-  std::chrono::milliseconds reader_bypass{0};
-  int64_t request_ring = 1'000'000;
-  std::chrono::milliseconds claim_lease{600'000};
-  // Finished compactions that are kept per table or partition (HR-1).
-  int64_t history_succeeded = 3, history_failed = 3, history_refused = 3, history_not_initiated = 2;
-  // Not fewer failed ones than the initiator counts before it stops (IN-6).
-  int64_t failed_threshold = 2;
-  // How old a failure may get that a newer success outdates (HR-2).
-  std::chrono::milliseconds history_max_age = std::chrono::hours(24 * 7);
-  // Passes that leave something after the first one, until an entry is given up (RB-1).
-  int64_t clean_retries = 5;
-  OutputNaming naming = OutputNaming::kHive4;  // for tables without skep.compaction.naming
-  bool serves_thrift = false;
-  TrinoMode trino = {};
-  // After this wait, workers of the default pool take requests of any pool.
-  std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
-  // The setting cleaner.trash_retention, which a reload may change.
-  std::function<std::chrono::milliseconds()> trash_retention = [] {
-    return std::chrono::milliseconds(0);
-  };
-  NotificationLog::Limits notifications = {};
-  // The key of the table's attachment that a partition's fields refer to; empty if there is none.
-  std::string (*attachment_named_by)(std::string_view fields) = [](std::string_view) {
-    return std::string();
-  };
-};
 
 // When a command is decided.
 struct Now {
@@ -59,10 +21,10 @@ struct Now {
   MonoTime mono{};
 };
 
-// Collects what the commands of one unit of work change.
+// One write batch: collects what its commands change.
 class Unit {
  public:
-  // `memory`: what an earlier unit leaves to this one.
+  // An earlier unit's vectors may be given, so that their memory is used again.
   explicit Unit(CommitSeq seq, Effects memory = {}, std::vector<Event> event_memory = {})
       : seq_(seq), effects_(std::move(memory)), events_(std::move(event_memory)) {
     effects_.clear();
@@ -125,13 +87,16 @@ class State {
   StoredState ToStored() const;
 
   // -- transactions (unit.seq() is the sequence of whatever a command commits)
+  // Gives each the next id, a snapshot and a lease.
   absl::StatusOr<OpenedTxns> Open(const OpenTxns& command, Now now, Unit& unit);
   // What to look up on disk before this commit. Usually nothing.
   std::vector<PartitionCheck> PartitionChecks(const CommitTxn& command) const;
+  // Makes its write ids visible and releases its locks. A conflict aborts it instead.
   absl::StatusOr<CommittedTxn> Commit(const CommitTxn& command, Now now, Unit& unit);
   absl::StatusOr<AbortedTxns> Abort(const AbortTxns& command, Now now, Unit& unit);
   // One transaction by its owner: errors instead of lists.
   absl::Status AbortOne(TxnId txn, AbortCause cause, Now now, Unit& unit);
+  // Renews leases, and names the transactions and locks that have ended.
   HeartbeatResult Beat(const Heartbeat& command, Now now, Unit& unit);
   absl::StatusOr<TxnInfo> GetTxn(TxnId txn, Now now) const;
   // Of an open transaction or a lock request; nullopt if there is none. Valid until it ends.
@@ -151,9 +116,8 @@ class State {
   // The open transaction that stands for another server's (RPL-2). Errors: kNoSuchTxn.
   absl::StatusOr<TxnInfo> GetReplicatedTxn(const CommitTxn::Source& source, Now now) const;
   // A fresh snapshot for a transaction that was given no list and no write id and holds EXCL_WRITE
-  //
-  // `instead_of`: only in place of this one; where the transaction has another by now, that one is
-  // the answer and nothing changes. None: of any.
+  // . If `instead_of` is given and the transaction has another snapshot by now, that one is
+  // returned unchanged.
   absl::StatusOr<CommitSeq> RefreshSnapshot(TxnId txn,
                                             Now now,
                                             Unit& unit,
@@ -170,25 +134,30 @@ class State {
   static constexpr size_t kMaxEndedAtOnce = 5'000;
   void Reap(Now now, Unit& unit);
   void ExtendLeases(std::chrono::nanoseconds stall);
-  // For a state that was loaded because a unit of `before` was not stored: leases go on as they
-  // were, since the process did. What the unit ended because its lease was over is over now; what
-  // it ended otherwise was heard of, and begins anew.
+  // After a unit of `before` could not be stored, takes over its leases. Of what that unit ended,
+  // an expired lease stays expired, and any other starts again.
   void KeepLeases(const State& before, Now now);
   std::optional<MonoTime> NextExpiry() const;
 
   // -- write ids
+  // Gives each transaction the table's next write id, or the one that it has there already.
   absl::StatusOr<AllocatedWriteIds> Allocate(const AllocateWriteIds& command, Now now, Unit& unit);
-  // Nothing, and an empty answer, where nobody stands for one of the sources.
+  // Takes the write ids that another server gave out. If one of its transactions has no counterpart
+  // here, nothing changes and the answer is empty.
   absl::StatusOr<AllocatedWriteIds> Replicate(const ReplicateWriteIds& command,
                                               Now now,
                                               Unit& unit);
+  // Continues another server's write ids, in a table that has none yet.
   absl::StatusOr<AdoptedWriteIds> Adopt(const AdoptWriteIds& command, Now now, Unit& unit);
+  // The write ids that the transaction's snapshot sees in each table.
   absl::StatusOr<ValidWriteIds> ValidWriteIdsOf(const GetValidWriteIds& command,
                                                 Now now,
                                                 Unit& unit);
+  // Declares the partitions that a transaction writes.
   absl::Status AddWrites(const AddPartitions& command, Now now, Unit& unit);
 
   // -- locks
+  // Grants all components, or queues the request behind those that conflict with it.
   absl::StatusOr<LockAnswer> Lock(const AcquireLocks& command, Now now, Unit& unit);
   absl::StatusOr<LockAnswer> CheckLock(LockId lock, Now now, Unit& unit);
   absl::Status Release(const ReleaseLock& command, Now now, Unit& unit);
@@ -227,7 +196,7 @@ class State {
   };
   Totals Summary(Now now) const;
 
-  struct Impl;  // of this room only
+  struct Impl;  // for server/state only
 
  private:
   explicit State(std::unique_ptr<Impl> impl);
