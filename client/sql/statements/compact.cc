@@ -126,7 +126,11 @@ absl::Status Compact(Context& context, const Name& name, const PartitionTerms& t
                           PendingCompaction::Enqueue(
                               context.session(), request, PendingCompaction::Joins::kUnstarted));
     const bool is_new = one.reply().accepted();
-    if (!is_new && (!wait || one.is_own())) context.environment.warn(one.reply().message());
+    if (!is_new && one.is_own()) context.environment.warn(one.reply().message());
+    if (!wait && !one.is_own())
+      context.environment.warn(
+          one.reply().message() +
+          ", so none was queued; ask again when it has ended, or add AND WAIT");
     if (is_new || wait) compactions.push_back(std::move(one));
   }
   context.message =
