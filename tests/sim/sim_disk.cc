@@ -18,11 +18,25 @@ absl::Status SyncFailed() {
 }
 // Bytes [from, to) of the file as they were before the write.
 void TakeBack(DiskFile& file, const DiskFile::Undo& undo, int64_t from, int64_t to) {
-  for (int64_t i = from; i < to; ++i) {
-    const int64_t at = i - undo.offset;
-    const bool had = at < static_cast<int64_t>(undo.old.size());
-    file.data[static_cast<size_t>(i)] = had ? undo.old[static_cast<size_t>(at)] : '\0';
+  const auto length = static_cast<size_t>(to - from);
+  const size_t at = std::min(static_cast<size_t>(from - undo.offset), undo.old.size());
+  std::string old = undo.old.substr(at, length);
+  old.resize(length, '\0');
+  file.data.replace(static_cast<size_t>(from), length, old);
+}
+
+std::string Left(DiskFile file, Unsynced unsynced) {
+  for (auto undo = file.unsynced.rbegin(); undo != file.unsynced.rend(); ++undo) {
+    const int64_t half = undo->offset + undo->length / 2;
+    const int64_t end = undo->offset + undo->length;
+    if (undo->shortened) file.data.resize(static_cast<size_t>(end));
+    TakeBack(file,
+             *undo,
+             unsynced == Unsynced::kFirstHalf ? half : undo->offset,
+             unsynced == Unsynced::kSecondHalf ? half : end);
+    if (unsynced == Unsynced::kLost) file.data.resize(static_cast<size_t>(undo->size));
   }
+  return std::move(file.data);
 }
 
 }  // namespace
@@ -34,10 +48,10 @@ void SimDisk::StopAt(int64_t calls, absl::AnyInvocable<void()> stopped) {
   stopped_ = std::move(stopped);
 }
 
-absl::Status SimDisk::Step() {
+absl::Status SimDisk::Step(DiskCall call) {
   if (!on_) return Off();
   ++calls_;
-  if (calls_ != stop_at_) return absl::OkStatus();
+  if (calls_ != stop_at_) return faults_.Enter(call);
   on_ = false;
   stop_at_ = -1;
   auto stopped = std::exchange(stopped_, nullptr);
@@ -49,6 +63,7 @@ void SimDisk::Heal() {
   stop_at_ = -1;
   stopped_ = nullptr;
   fail_sync_.reset();
+  faults_.Heal();
   full_ = false;
 }
 
@@ -60,6 +75,18 @@ void SimDisk::Start(Loss loss) {
   if (loss == Loss::kProcess) return;
   TearNames();
   for (auto& [path, file] : files_) TearWrites(*file);
+}
+
+std::map<std::string, std::string> SimDisk::Image(Unsynced unsynced, Names names) const {
+  std::map<std::string, FilePtr> files = files_;
+  if (names == Names::kLost) {
+    for (auto it = names_.rbegin(); it != names_.rend(); ++it) files[it->path] = it->before;
+  }
+  std::map<std::string, std::string> image;
+  for (const auto& [path, file] : files) {
+    if (file) image[path] = unsynced == Unsynced::kKept ? file->data : Left(*file, unsynced);
+  }
+  return image;
 }
 
 // From the newest write back: a sector whose write is kept hides what older ones did to it.
@@ -134,8 +161,12 @@ void SimDisk::Unlink(const std::string& path) {
   files_.erase(path);
 }
 
-absl::Status SimDisk::Write(DiskFile& file, int64_t offset, std::string_view bytes) {
-  SKEP_RETURN_IF_ERROR(Step());
+absl::Status SimDisk::Write(DiskFile& file, int64_t offset, std::string_view bytes, DiskCall call) {
+  const absl::Status status = Step(call);
+  if (!status.ok()) {
+    if (!on_ || call != DiskCall::kWriteAt) return status;
+    bytes = bytes.substr(0, bytes.size() / 2);
+  }
   const auto size = static_cast<int64_t>(file.data.size());
   const int64_t end = offset + static_cast<int64_t>(bytes.size());
   DiskFile::Undo undo{offset, {}, static_cast<int64_t>(bytes.size()), size};
@@ -145,7 +176,7 @@ absl::Status SimDisk::Write(DiskFile& file, int64_t offset, std::string_view byt
   file.unsynced.push_back(std::move(undo));
   if (end > size) file.data.resize(static_cast<size_t>(end), '\0');
   file.data.replace(static_cast<size_t>(offset), bytes.size(), bytes);
-  return absl::OkStatus();
+  return status;
 }
 
 bool SimDisk::Grow(int64_t bytes) {
@@ -166,8 +197,8 @@ void SimDisk::Truncate(DiskFile& file, int64_t size) {
   file.data.resize(static_cast<size_t>(size), '\0');
 }
 
-absl::Status SimDisk::Sync(DiskFile& file, const std::string& path) {
-  SKEP_RETURN_IF_ERROR(Step());
+absl::Status SimDisk::Sync(DiskFile& file, const std::string& path, DiskCall call) {
+  SKEP_RETURN_IF_ERROR(Step(call));
   if (fail_sync_ && path.ends_with(*fail_sync_)) {
     fail_sync_.reset();
     ++failed_syncs_;
@@ -176,6 +207,7 @@ absl::Status SimDisk::Sync(DiskFile& file, const std::string& path) {
   }
   ++syncs_;
   if (lies_) return absl::OkStatus();
+  if (std::ranges::none_of(file.unsynced, &DiskFile::Undo::clean)) file.unsynced.clear();
   std::set<int64_t> carried;
   for (const DiskFile::Undo& undo : file.unsynced) {
     if (undo.clean) continue;

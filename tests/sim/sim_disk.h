@@ -15,6 +15,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/fs/in_place_file.h"
 #include "tests/sim/scheduler.h"
+#include "tests/testing/fault_plan.h"
 
 namespace skep::sim {
 
@@ -34,6 +35,15 @@ struct DiskFile {
   std::string data;
   std::vector<Undo> unsynced;  // oldest first
 };
+
+// The kinds of calls that a fault plan tells apart.
+enum class DiskCall { kWriteAt, kSyncData, kOther };
+
+// What a crash leaves of bytes that were not synced: none of them, all, or of each write the first
+// half, or the second (the disk may write sectors in any order).
+enum class Unsynced { kLost, kKept, kFirstHalf, kSecondHalf };
+// What it leaves of changes to names that were not synced.
+enum class Names { kLost, kKept };
 
 // A disk in memory behind the filesystem ports (and behind SQLite, sim_vfs.h).
 //
@@ -58,6 +68,10 @@ class SimDisk final : public fs::FileSystem, public fs::InPlaceFiles {
   bool on() const { return on_; }
   // The machine is there again, with what `loss` leaves.
   void Start(Loss loss);
+  // The content of each file after a chosen crash. The disk itself does not change.
+  std::map<std::string, std::string> Image(Unsynced unsynced, Names names) const;
+  // A call that fails by this plan does nothing, except that WriteAt writes half of its bytes.
+  testing::FaultPlan<DiskCall, absl::Status>& faults() { return faults_; }
   // The next sync of a file fails. What it was to carry is seen as before and called clean: only
   // what is written once more is carried by a later sync.
   // `of`: of a file whose path ends so.
@@ -101,14 +115,17 @@ class SimDisk final : public fs::FileSystem, public fs::InPlaceFiles {
   // ---- the parts, for SQLite's view and for the files of this class ----
 
   using FilePtr = std::shared_ptr<DiskFile>;
-  // A step; an error where the machine stands still.
-  absl::Status Step();
+  // A step; an error where the machine stands still or the plan says so.
+  absl::Status Step(DiskCall call = DiskCall::kOther);
   FilePtr Find(const std::string& path) const;
   FilePtr Make(const std::string& path);
   void Unlink(const std::string& path);
-  absl::Status Write(DiskFile& file, int64_t offset, std::string_view bytes);
+  absl::Status Write(DiskFile& file,
+                     int64_t offset,
+                     std::string_view bytes,
+                     DiskCall call = DiskCall::kOther);
   void Truncate(DiskFile& file, int64_t size);
-  absl::Status Sync(DiskFile& file, const std::string& path);
+  absl::Status Sync(DiskFile& file, const std::string& path, DiskCall call = DiskCall::kOther);
   // The name is durable, too.
   void SyncName(const std::string& path);
 
@@ -132,6 +149,7 @@ class SimDisk final : public fs::FileSystem, public fs::InPlaceFiles {
   std::map<std::string, FilePtr> files_;
   std::set<std::string> directories_;
   std::vector<NameChange> names_;  // not durable, oldest first
+  testing::FaultPlan<DiskCall, absl::Status> faults_;
   bool on_ = true;
   bool full_ = false;
   int64_t room_ = 0;

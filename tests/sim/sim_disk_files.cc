@@ -99,11 +99,16 @@ class InPlace final : public fs::InPlaceFile {
   }
   absl::Status WriteAt(int64_t offset, std::string_view bytes) override {
     SKEP_RETURN_IF_ERROR(broken_);
-    return broken_ = disk_.Write(*file_, offset, bytes);
+    if (offset < 0 || offset + std::ssize(bytes) > size()) {
+      return MakeError(ErrorReason::kInternal, path_ + " ends too soon", {{"path", path_}});
+    }
+    const absl::Status status = disk_.Write(*file_, offset, bytes, DiskCall::kWriteAt);
+    if (!disk_.on()) broken_ = status;
+    return status;
   }
   absl::Status SyncData() override {
     SKEP_RETURN_IF_ERROR(broken_);
-    return broken_ = disk_.Sync(*file_, path_);
+    return broken_ = disk_.Sync(*file_, path_, DiskCall::kSyncData);
   }
 
  private:

@@ -16,8 +16,10 @@
 namespace skep::sim {
 namespace {
 
+using ::skep::testing::HasReason;
 using ::skep::testing::IsOk;
 using ::testing::ElementsAre;
+using ::testing::Pair;
 
 TEST(Scheduler, RunsEventsInOrderOfTheirTimeAndHoldsThoseOfAPausedProcessBack) {
   SimClock clock;
@@ -28,8 +30,7 @@ TEST(Scheduler, RunsEventsInOrderOfTheirTimeAndHoldsThoseOfAPausedProcessBack) {
   paused->paused_until = clock.MonoNow() + Nanos(100);
   scheduler.After(Nanos(30), [&] { ran.push_back(3); });
   scheduler.After(Nanos(10), [&] { ran.push_back(1); });
-  scheduler.After(
-      Nanos(20), [&] { ran.push_back(2); }, paused);
+  scheduler.After(Nanos(20), [&] { ran.push_back(2); }, paused);
   const auto cancelled = scheduler.After(Nanos(15), [&] { ran.push_back(9); });
   EXPECT_TRUE(scheduler.Cancel(cancelled));
   while (scheduler.RunOne()) {
@@ -144,6 +145,55 @@ TEST(SimDisk, CallsCleanWhatAFailedSyncDidNotCarry) {
     lost |= now.substr(512) == std::string(512, 'a');
   }
   EXPECT_TRUE(lost);
+}
+
+class SimDiskImage : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_THAT(fs::WriteSmallFile(disk_, "/f", "0123456789"), IsOk());
+    SKEP_ASSERT_OK_AND_ASSIGN(file_, disk_.OpenInPlace("/f"));
+  }
+  auto Image(Unsynced unsynced) const { return disk_.Image(unsynced, Names::kLost); }
+
+  Dice dice_{1};
+  SimDisk disk_{dice_};
+  std::unique_ptr<fs::InPlaceFile> file_;
+};
+
+TEST_F(SimDiskImage, TakesBackWhatWasNotSynced) {
+  ASSERT_THAT(file_->WriteAt(0, "A"), IsOk());
+  ASSERT_THAT(file_->SyncData(), IsOk());
+  ASSERT_THAT(file_->WriteAt(1, "BCDE"), IsOk());
+  ASSERT_THAT(file_->WriteAt(5, "fg"), IsOk());
+  disk_.Stop();
+  EXPECT_FALSE(file_->WriteAt(0, "x").ok());
+  EXPECT_THAT(Image(Unsynced::kLost), ElementsAre(Pair("/f", "A123456789")));
+  EXPECT_THAT(Image(Unsynced::kKept), ElementsAre(Pair("/f", "ABCDEfg789")));
+  EXPECT_THAT(Image(Unsynced::kFirstHalf), ElementsAre(Pair("/f", "ABC34f6789")));
+  EXPECT_THAT(Image(Unsynced::kSecondHalf), ElementsAre(Pair("/f", "A12DE5g789")));
+}
+
+TEST_F(SimDiskImage, FindsAFileThatWasRenamed) {
+  ASSERT_THAT(file_->WriteAt(0, "AB"), IsOk());
+  ASSERT_THAT(disk_.RenameNoReplace("/f", "/g"), IsOk());
+  EXPECT_THAT(Image(Unsynced::kLost), ElementsAre(Pair("/f", "0123456789")));
+  ASSERT_THAT(disk_.SyncDirectory("/"), IsOk());
+  ASSERT_THAT(file_->WriteAt(2, "CD"), IsOk());
+  EXPECT_THAT(Image(Unsynced::kLost), ElementsAre(Pair("/g", "0123456789")));
+}
+
+TEST_F(SimDiskImage, AFailedWritePutsHalfDownAndAFailedSyncIsForEver) {
+  const absl::Status full = MakeError(ErrorReason::kStorageUnwritable, "full");
+  disk_.faults().Fail(DiskCall::kWriteAt, 1, full);
+  EXPECT_THAT(file_->WriteAt(0, "ABCD"), HasReason(ErrorReason::kStorageUnwritable));
+  EXPECT_EQ(Content(disk_, "/f"), "AB23456789");
+  EXPECT_THAT(file_->WriteAt(0, "EFGH"), IsOk());
+  disk_.faults().Fail(DiskCall::kSyncData, 1, full);
+  EXPECT_FALSE(file_->SyncData().ok());
+  disk_.Heal();
+  EXPECT_FALSE(file_->SyncData().ok());
+  EXPECT_FALSE(file_->WriteAt(0, "x").ok());
+  EXPECT_THAT(Image(Unsynced::kLost), ElementsAre(Pair("/f", "0123456789")));
 }
 
 TEST(SimStream, LetsMessagesLeaveInOrderAndKnowsWhetherTheyWereTaken) {

@@ -11,6 +11,8 @@
 namespace skep::sim {
 namespace {
 
+using Index = std::vector<std::unique_ptr<char[]>>;
+
 // SQLite allocates one for each open file and lets us construct what is behind its first member.
 struct OpenFile {
   sqlite3_file base;
@@ -19,7 +21,7 @@ struct OpenFile {
   SimDisk::FilePtr file;
   std::string path;
   bool temporary = false;
-  std::vector<std::unique_ptr<char[]>> index;  // of a write-ahead log
+  std::shared_ptr<Index> index;  // of a write-ahead log
 };
 
 }  // namespace
@@ -27,16 +29,19 @@ struct OpenFile {
 struct SimVfsHooks {
   static OpenFile& Of(sqlite3_file* file) { return *reinterpret_cast<OpenFile*>(file); }
   static SimVfs& Vfs(sqlite3_vfs* vfs) { return *static_cast<SimVfs*>(vfs->pAppData); }
+  static int Fault(sqlite3_file* file, VfsCall call) { return Of(file).vfs->faults_.Enter(call); }
 
   static int Close(sqlite3_file* file) {
     OpenFile& self = Of(file);
     self.file.~shared_ptr();
     self.path.~basic_string();
-    self.index.~vector();
+    self.index.~shared_ptr();
+    --self.vfs->open_files_;
     return SQLITE_OK;
   }
   static int Read(sqlite3_file* file, void* out, int size, sqlite3_int64 at) {
     OpenFile& self = Of(file);
+    if (const int code = Fault(file, VfsCall::kRead)) return code;
     if (!self.disk->Step().ok()) return SQLITE_IOERR_READ;
     const std::string& data = self.file->data;
     const auto there = static_cast<int64_t>(data.size());
@@ -48,24 +53,30 @@ struct SimVfsHooks {
   }
   static int Write(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 at) {
     OpenFile& self = Of(file);
+    const int code = Fault(file, VfsCall::kWrite);
+    if (code != SQLITE_OK) size /= 2;
     const auto there = static_cast<int64_t>(self.file->data.size());
     if (at + size > there && !self.disk->Grow(at + size - there)) return SQLITE_FULL;
     const std::string_view what(static_cast<const char*>(bytes), static_cast<size_t>(size));
-    return self.disk->Write(*self.file, at, what).ok() ? SQLITE_OK : SQLITE_IOERR_WRITE;
+    return self.disk->Write(*self.file, at, what).ok() ? code : SQLITE_IOERR_WRITE;
   }
   static int Truncate(sqlite3_file* file, sqlite3_int64 size) {
     OpenFile& self = Of(file);
+    if (const int code = Fault(file, VfsCall::kTruncate)) return code;
     if (!self.disk->Step().ok()) return SQLITE_IOERR_TRUNCATE;
     self.disk->Truncate(*self.file, size);
     return SQLITE_OK;
   }
   static int Sync(sqlite3_file* file, int) {
     OpenFile& self = Of(file);
+    if (const int code = Fault(file, VfsCall::kSync)) return code;
+    ++self.vfs->syncs_;
     if (!self.disk->Sync(*self.file, self.path).ok()) return SQLITE_IOERR_FSYNC;
     self.disk->SyncName(self.path);
     return SQLITE_OK;
   }
   static int FileSize(sqlite3_file* file, sqlite3_int64* size) {
+    if (const int code = Fault(file, VfsCall::kFileSize)) return code;
     *size = static_cast<sqlite3_int64>(Of(file).file->data.size());
     return SQLITE_OK;
   }
@@ -79,18 +90,24 @@ struct SimVfsHooks {
   static int DeviceCharacteristics(sqlite3_file*) { return SQLITE_IOCAP_POWERSAFE_OVERWRITE; }
   static int ShmMap(sqlite3_file* file, int page, int size, int extend, volatile void** out) {
     OpenFile& self = Of(file);
+    if (const int code = Fault(file, VfsCall::kShmMap)) return code;
     *out = nullptr;
-    while (static_cast<int>(self.index.size()) <= page) {
+    self.index = self.vfs->indexes_[self.path].lock();
+    if (!self.index) self.vfs->indexes_[self.path] = self.index = std::make_shared<Index>();
+    while (static_cast<int>(self.index->size()) <= page) {
       if (extend == 0) return SQLITE_OK;
-      self.index.emplace_back(new char[static_cast<size_t>(size)]());
+      self.index->emplace_back(new char[static_cast<size_t>(size)]());
     }
-    *out = self.index[static_cast<size_t>(page)].get();
+    *out = (*self.index)[static_cast<size_t>(page)].get();
     return SQLITE_OK;
   }
-  static int ShmLock(sqlite3_file*, int, int, int) { return SQLITE_OK; }
+  // As in SQLite's own VFS, an index that was never mapped cannot be locked.
+  static int ShmLock(sqlite3_file* file, int, int, int) {
+    return Of(file).index ? SQLITE_OK : SQLITE_IOERR_SHMLOCK;
+  }
   static void ShmBarrier(sqlite3_file*) {}
   static int ShmUnmap(sqlite3_file* file, int) {
-    Of(file).index.clear();
+    Of(file).index.reset();
     return SQLITE_OK;
   }
 
@@ -116,6 +133,7 @@ struct SimVfsHooks {
                                                 nullptr};
     SimVfs& self = Vfs(vfs);
     file->pMethods = nullptr;
+    if (const int code = self.faults_.Enter(VfsCall::kOpen)) return code;
     if (!self.disk_.Step().ok()) return SQLITE_CANTOPEN;
     SimDisk::FilePtr node;
     if (path == nullptr) {
@@ -131,11 +149,13 @@ struct SimVfsHooks {
     open->file = std::move(node);
     if (path != nullptr) open->path = path;
     open->base.pMethods = &kMethods;
+    ++self.open_files_;
     if (out != nullptr) *out = flags;
     return SQLITE_OK;
   }
   static int Delete(sqlite3_vfs* vfs, const char* path, int sync_directory) {
     SimVfs& self = Vfs(vfs);
+    if (const int code = self.faults_.Enter(VfsCall::kDelete)) return code;
     if (!self.disk_.Step().ok()) return SQLITE_IOERR_DELETE;
     self.disk_.Unlink(path);
     if (sync_directory != 0) self.disk_.SyncName(path);
@@ -165,7 +185,7 @@ struct SimVfsHooks {
   }
 };
 
-SimVfs::SimVfs(SimDisk& disk, SimClock& clock) : disk_(disk), clock_(clock) {
+SimVfs::SimVfs(SimDisk& disk, Clock& clock) : disk_(disk), clock_(clock) {
   static int next = 1;
   name_ = "sim-" + std::to_string(next++);
   vfs_.iVersion = 2;

@@ -6,11 +6,9 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/fs/posix_file_system.h"
 #include "storage/meta/log/log_store.h"
+#include "tests/storage/meta/sim_store.h"
 #include "tests/storage/meta/store_files.h"
-#include "tests/testing/fault_fs.h"
-#include "tests/testing/fault_vfs.h"
 #include "tests/testing/manual_executor.h"
 #include "tests/testing/random_effects.h"
 #include "tests/testing/seeds.h"
@@ -20,49 +18,29 @@
 namespace skep::meta {
 namespace {
 
-using skep::testing::FaultFs;
+using sim::DiskCall;
+using sim::Unsynced;
+using sim::VfsCall;
 using skep::testing::FaultSpan;
-using skep::testing::FaultVfs;
-using skep::testing::FsCall;
 using skep::testing::IsOk;
-using skep::testing::kAllVfsCalls;
 using skep::testing::ManualClock;
 using skep::testing::ManualExecutor;
-using skep::testing::Mask;
 using skep::testing::RandomEffects;
 using skep::testing::TempDir;
-using skep::testing::Unsynced;
-using skep::testing::VfsCall;
 
 constexpr int kUnits = 14;
 constexpr uint64_t kSeed = 5;
 
 // A store on a disk that fails and loses power.
-struct Machine {
+struct Machine : SimStore {
   Machine() {
-    options.fs = &faults;
-    options.in_place_files = &faults;
     options.executor = &executor;
     options.clock = &clock;
-    options.tables.vfs = vfs.name();
     options.tables.checkpoint_frames = 8;
   }
 
-  // The disk as a power cut leaves it, tables and log at the same moment.
-  void CutPower(const TempDir& image, Unsynced unsynced) {
-    vfs.SaveSyncedImage(image.path());
-    faults.Crash(unsynced);
-    CopyLog(dir.path(), image.path());
-  }
-
-  const TempDir dir = TempDir::InMemory();
-  const TempDir attic = TempDir::InMemory();
-  fs::PosixFileSystem posix;
-  FaultFs faults{posix, attic.path()};
-  FaultVfs vfs;
   ManualClock clock;
   ManualExecutor executor{clock};
-  LogStoreOptions options = LogOptionsFor(dir.path());
   std::unique_ptr<LogStore> store;
 
   // What a caller knows: what must be there, and what may be.
@@ -118,22 +96,21 @@ absl::Status DiskError(const char* name) {
                    {{"errno", error}});
 }
 
-Fault OfFs(const std::string& name, std::optional<FsCall> call, const char* error, FaultSpan span) {
+Fault OfFs(const std::string& name,
+           std::optional<DiskCall> call,
+           const char* error,
+           FaultSpan span) {
   return {name + error + (span == FaultSpan::kOnce ? "Once" : "FromThere"),
           [=](Machine& machine, int nth) {
-            if (call) {
-              machine.faults.FailCall(*call, nth, DiskError(error), span);
-            } else {
-              machine.faults.FailAnyCall(nth, DiskError(error), span);
-            }
+            machine.log.faults().Fail(call, nth, DiskError(error), span);
           },
-          [](Machine& machine) { return machine.faults.Fired(); }};
+          [](Machine& machine) { return machine.log.faults().fired(); }};
 }
 
-Fault OfTables(const std::string& name, uint32_t calls, int code, FaultVfs::Span span) {
-  return {name + (span == FaultVfs::Span::kOnce ? "Once" : "FromThere"),
-          [=](Machine& machine, int nth) { machine.vfs.Fail(calls, nth, code, span); },
-          [](Machine& machine) { return machine.vfs.fired(); }};
+Fault OfTables(const std::string& name, VfsCall call, int code, FaultSpan span) {
+  return {name + (span == FaultSpan::kOnce ? "Once" : "FromThere"),
+          [=](Machine& machine, int nth) { machine.vfs.faults().Fail(call, nth, code, span); },
+          [](Machine& machine) { return machine.vfs.faults().fired(); }};
 }
 
 class LogFault : public ::testing::TestWithParam<Fault> {};
@@ -152,11 +129,10 @@ TEST_P(LogFault, IsToldHonestly) {
       machine.Run();
       fired = fault.fired(machine);
       const TempDir killed = TempDir::InMemory();
-      CopyFiles(machine.dir.path(), killed.path());
+      machine.SaveTo(killed);
       machine.ExpectKept(killed.path(), "after a kill");
       machine.store.reset();  // the fault stays
-      machine.faults.Heal();
-      machine.vfs.Heal();
+      machine.SaveTo(machine.dir);
       machine.ExpectKept(machine.dir.path(), "after an orderly end");
     }
     for (const Unsynced unsynced :
@@ -165,7 +141,7 @@ TEST_P(LogFault, IsToldHonestly) {
       fault.plan(machine, nth);
       machine.Run();
       const TempDir image = TempDir::InMemory();
-      machine.CutPower(image, unsynced);
+      machine.SavePowerCutTo(image, unsynced);
       machine.ExpectKept(image.path(),
                          "after a power cut " + std::to_string(static_cast<int>(unsynced)));
       if (!fired) {
@@ -184,23 +160,22 @@ INSTANTIATE_TEST_SUITE_P(
     Calls,
     LogFault,
     ::testing::Values(
-        OfFs("Write", FsCall::kWriteAt, "ENOSPC", FaultSpan::kOnce),
-        OfFs("Write", FsCall::kWriteAt, "ENOSPC", FaultSpan::kFromThere),
-        OfFs("Write", FsCall::kWriteAt, "EIO", FaultSpan::kOnce),
-        OfFs("Sync", FsCall::kSyncData, "EIO", FaultSpan::kOnce),
-        OfFs("Sync", FsCall::kSyncData, "EIO", FaultSpan::kFromThere),
+        OfFs("Write", DiskCall::kWriteAt, "ENOSPC", FaultSpan::kOnce),
+        OfFs("Write", DiskCall::kWriteAt, "ENOSPC", FaultSpan::kFromThere),
+        OfFs("Write", DiskCall::kWriteAt, "EIO", FaultSpan::kOnce),
+        OfFs("Sync", DiskCall::kSyncData, "EIO", FaultSpan::kOnce),
+        OfFs("Sync", DiskCall::kSyncData, "EIO", FaultSpan::kFromThere),
         OfFs("Any", std::nullopt, "EIO", FaultSpan::kOnce),
         OfFs("Any", std::nullopt, "EIO", FaultSpan::kFromThere),
         OfFs("Any", std::nullopt, "ENOSPC", FaultSpan::kOnce),
         OfFs("Any", std::nullopt, "ENOSPC", FaultSpan::kFromThere),
-        OfTables("TablesFull", Mask(VfsCall::kWrite), SQLITE_FULL, FaultVfs::Span::kOnce),
-        OfTables("TablesFull", Mask(VfsCall::kWrite), SQLITE_FULL, FaultVfs::Span::kFromThere),
-        OfTables("TablesSync", Mask(VfsCall::kSync), SQLITE_IOERR_FSYNC, FaultVfs::Span::kOnce),
-        OfTables(
-            "TablesSync", Mask(VfsCall::kSync), SQLITE_IOERR_FSYNC, FaultVfs::Span::kFromThere),
-        OfTables("TablesWrite", Mask(VfsCall::kWrite), SQLITE_IOERR_WRITE, FaultVfs::Span::kOnce),
-        OfTables("TablesOpen", Mask(VfsCall::kOpen), SQLITE_CANTOPEN, FaultVfs::Span::kOnce),
-        OfTables("TablesOpen", Mask(VfsCall::kOpen), SQLITE_CANTOPEN, FaultVfs::Span::kFromThere)),
+        OfTables("TablesFull", VfsCall::kWrite, SQLITE_FULL, FaultSpan::kOnce),
+        OfTables("TablesFull", VfsCall::kWrite, SQLITE_FULL, FaultSpan::kFromThere),
+        OfTables("TablesSync", VfsCall::kSync, SQLITE_IOERR_FSYNC, FaultSpan::kOnce),
+        OfTables("TablesSync", VfsCall::kSync, SQLITE_IOERR_FSYNC, FaultSpan::kFromThere),
+        OfTables("TablesWrite", VfsCall::kWrite, SQLITE_IOERR_WRITE, FaultSpan::kOnce),
+        OfTables("TablesOpen", VfsCall::kOpen, SQLITE_CANTOPEN, FaultSpan::kOnce),
+        OfTables("TablesOpen", VfsCall::kOpen, SQLITE_CANTOPEN, FaultSpan::kFromThere)),
     [](const auto& info) { return info.param.name; });
 
 // The power goes after each call of the run: the nth and all later ones fail, and what was not
@@ -210,21 +185,20 @@ TEST(LogPower, MayGoAgainInTheMiddleOfTheStart) {
   for (int nth = 1; cuts < 2000; nth += 7) {
     SCOPED_TRACE(nth);
     Machine machine;
-    machine.faults.FailAnyCall(nth, DiskError("EIO"), FaultSpan::kFromThere);
+    machine.log.faults().Fail(std::nullopt, nth, DiskError("EIO"), FaultSpan::kFromThere);
     machine.Run();
-    const bool fired = machine.faults.Fired();
+    const bool fired = machine.log.faults().fired();
     const TempDir image = TempDir::InMemory();
-    machine.CutPower(image, Unsynced::kFirstHalf);
+    machine.SavePowerCutTo(image, Unsynced::kFirstHalf);
     for (int again = 1;; ++again) {
       SCOPED_TRACE(again);
       Machine second;
-      CopyFiles(image.path(), second.dir.path());
-      second.vfs.TakeAsSynced(second.options.tables.path);
-      second.faults.FailAnyCall(again, DiskError("EIO"), FaultSpan::kFromThere);
+      second.CopyFrom(image);
+      second.log.faults().Fail(std::nullopt, again, DiskError("EIO"), FaultSpan::kFromThere);
       const absl::Status opened = LogStore::Open(second.options).status();
-      const bool met = second.faults.Fired();
+      const bool met = second.log.faults().fired();
       const TempDir cut = TempDir::InMemory();
-      second.CutPower(cut, Unsynced::kSecondHalf);
+      second.SavePowerCutTo(cut, Unsynced::kSecondHalf);
       machine.ExpectKept(cut.path(), "after a second power cut");
       if (::testing::Test::HasFailure()) return;
       ++cuts;

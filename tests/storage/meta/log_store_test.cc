@@ -20,9 +20,8 @@
 #include "storage/meta/log/segment.h"
 #include "storage/meta/open_store.h"
 #include "tests/storage/meta/sample_state.h"
+#include "tests/storage/meta/sim_store.h"
 #include "tests/storage/meta/store_files.h"
-#include "tests/testing/fault_fs.h"
-#include "tests/testing/fault_vfs.h"
 #include "tests/testing/manual_executor.h"
 #include "tests/testing/random_effects.h"
 #include "tests/testing/status_matchers.h"
@@ -31,17 +30,16 @@
 namespace skep::meta {
 namespace {
 
-using skep::testing::FaultVfs;
+using sim::VfsCall;
+using skep::testing::FaultSpan;
 using skep::testing::HasMessage;
 using skep::testing::HasReason;
 using skep::testing::IsOk;
 using skep::testing::IsOkAndHolds;
 using skep::testing::ManualClock;
 using skep::testing::ManualExecutor;
-using skep::testing::Mask;
 using skep::testing::RandomEffects;
 using skep::testing::TempDir;
-using skep::testing::VfsCall;
 using std::chrono::milliseconds;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
@@ -56,7 +54,19 @@ class LogStoreTest : public ::testing::Test {
   void SetUp() override {
     options_.executor = &executor_;
     options_.clock = &clock_;
-    options_.tables.vfs = vfs_.name();
+  }
+  // For the tests that make SQLite's calls fail; the others use real files.
+  void UseSimDisk() {
+    options_ = sim_.options;
+    SetUp();
+  }
+  void FillDisk() {
+    sim_.vfs.faults().Fail(VfsCall::kWrite, 1, SQLITE_FULL, FaultSpan::kFromThere);
+  }
+  absl::StatusOr<StoredState> LoadFromSimDisk() {
+    const TempDir copy = TempDir::InMemory();
+    sim_.SaveTo(copy);
+    return LoadFromLog(copy.path());
   }
 
   void Open() {
@@ -74,6 +84,7 @@ class LogStoreTest : public ::testing::Test {
   int64_t Shown() {
     DatabaseOptions options;
     options.path = options_.tables.path;
+    options.vfs = options_.tables.vfs;
     auto db = Database::Open(options);
     EXPECT_THAT(db, IsOk());
     const auto seq = (*db)->QueryInt("SELECT seq FROM counters");
@@ -96,7 +107,7 @@ class LogStoreTest : public ::testing::Test {
   const TempDir dir_ = TempDir::InMemory();
   ManualClock clock_;
   ManualExecutor executor_{clock_};
-  FaultVfs vfs_;
+  SimStore sim_;
   LogStoreOptions options_ = LogOptionsFor(dir_.path());
   RandomEffects random_{11};
   StoredState expected_;
@@ -192,9 +203,10 @@ TEST_F(LogStoreTest, AFullBacklogBringsTheTablesOn) {
 }
 
 TEST_F(LogStoreTest, TablesThatCannotFollowCostNothingUntilTheLogIsFull) {
+  UseSimDisk();
   options_.backlog_bytes = 20'000;
   Open();
-  vfs_.Fail(Mask(VfsCall::kWrite), 1, SQLITE_FULL, FaultVfs::Span::kFromThere);
+  FillDisk();
   absl::Status refused;
   Effects unit;
   int taken = 0;
@@ -210,11 +222,9 @@ TEST_F(LogStoreTest, TablesThatCannotFollowCostNothingUntilTheLogIsFull) {
   EXPECT_THAT(refused, HasMessage(HasSubstr("free space")));
   EXPECT_THAT(store_->Load(), IsOkAndHolds(expected_));
   EXPECT_THAT(store_->Append(unit), HasReason(ErrorReason::kStoreFull));
-  const TempDir killed = TempDir::InMemory();
-  CopyTo(killed);
-  EXPECT_THAT(LoadFromLog(killed.path()), IsOkAndHolds(expected_));
+  EXPECT_THAT(LoadFromSimDisk(), IsOkAndHolds(expected_));
 
-  vfs_.Heal();  // somebody made room
+  sim_.vfs.faults().Heal();  // somebody made room
   ASSERT_THAT(store_->Append(unit), IsOk());
   ApplyEffects(expected_, unit);
   executor_.Advance(std::chrono::seconds(2));
@@ -223,21 +233,23 @@ TEST_F(LogStoreTest, TablesThatCannotFollowCostNothingUntilTheLogIsFull) {
 }
 
 TEST_F(LogStoreTest, TablesTryAgainByThemselves) {
+  UseSimDisk();
   Open();
-  vfs_.Fail(Mask(VfsCall::kWrite), 1, SQLITE_FULL, FaultVfs::Span::kFromThere);
+  FillDisk();
   Add();
   Follow();
   EXPECT_EQ(Shown(), 0);
-  vfs_.Heal();
+  sim_.vfs.faults().Heal();
   executor_.Advance(std::chrono::seconds(1));
   EXPECT_EQ(Shown(), 1);
 }
 
 TEST_F(LogStoreTest, SaysWhyTheTablesAreBehind) {
+  UseSimDisk();
   Open();
   EXPECT_EQ(store_->TablesLag().bytes, 0);
   EXPECT_EQ(store_->TablesLag().limit, options_.backlog_bytes);
-  vfs_.Fail(Mask(VfsCall::kWrite), 1, SQLITE_FULL, FaultVfs::Span::kFromThere);
+  FillDisk();
   Add();
   EXPECT_GT(store_->TablesLag().bytes, 0);
   EXPECT_THAT(store_->TablesLag().cause, IsOk()) << "nobody tried yet";
@@ -248,33 +260,36 @@ TEST_F(LogStoreTest, SaysWhyTheTablesAreBehind) {
   EXPECT_THAT(lag.cause, HasReason(ErrorReason::kStoreFull));
   EXPECT_EQ(lag.since, since);
   EXPECT_GT(lag.bytes, 0);
-  vfs_.Heal();
+  sim_.vfs.faults().Heal();
   executor_.Advance(std::chrono::seconds(1));
   EXPECT_THAT(store_->TablesLag().cause, IsOk());
   EXPECT_EQ(store_->TablesLag().bytes, 0);
 }
 
 TEST_F(LogStoreTest, AnEndThatCannotEmptyTheLogKeepsIt) {
+  UseSimDisk();
   Open();
   Add();
-  vfs_.Fail(Mask(VfsCall::kWrite), 1, SQLITE_FULL, FaultVfs::Span::kFromThere);
+  FillDisk();
   store_.reset();
-  vfs_.Heal();
+  sim_.vfs.faults().Heal();
+  sim_.SaveTo(dir_);
   EXPECT_THAT(LogFiles(), SizeIs(1));
   Open();
   EXPECT_THAT(store_->Load(), IsOkAndHolds(expected_));
 }
 
 TEST_F(LogStoreTest, TablesOfUnknownStateEndTheStoreAndLoseNothing) {
+  UseSimDisk();
   Open();
   Add();
-  vfs_.Fail(Mask(VfsCall::kSync), 1, SQLITE_IOERR_FSYNC);
+  sim_.vfs.faults().Fail(VfsCall::kSync, 1, SQLITE_IOERR_FSYNC);
   Follow();
-  vfs_.Heal();
+  sim_.vfs.faults().Heal();
   EXPECT_THAT(store_->Append(random_.NextUnit(3)), HasReason(ErrorReason::kOutcomeUnknown));
   EXPECT_THAT(store_->Load(), Not(IsOk()));
   store_.reset();
-  EXPECT_THAT(LoadFromLog(dir_.path()), IsOkAndHolds(expected_));
+  EXPECT_THAT(LoadFromSimDisk(), IsOkAndHolds(expected_));
 }
 
 TEST_F(LogStoreTest, RefusesUnitsThatAreNotNewer) {
@@ -325,7 +340,6 @@ TEST_F(LogStoreTest, TheTablesAreReadByTheSqliteShellMeanwhile) {
 TEST_F(LogStoreTest, WorksWithAThreadOfItsOwn) {
   options_.executor = nullptr;
   options_.clock = nullptr;
-  options_.tables.vfs.clear();
   options_.apply_delay = milliseconds(0);
   options_.apply_soon_bytes = 1;
   Open();
@@ -353,7 +367,6 @@ class LogRecovery : public LogStoreTest {
     Follow();
     while (LogFiles().size() < 2 || expected_.counters.seq.value() < 12) Add();
     CopyTo(killed_);
-    vfs_.Heal();
     store_.reset();
   }
   absl::StatusOr<StoredState> Load() { return LoadFromLog(killed_.path()); }
@@ -371,22 +384,18 @@ class LogRecovery : public LogStoreTest {
 
 TEST_F(LogRecovery, TakesUpTheLogOnceHoweverOftenItIsInterrupted) {
   MakeKilled();
+  sim_.CopyFrom(killed_);
   int interrupted = 0;
   for (int nth = 1;; ++nth) {
-    FaultVfs vfs;
-    vfs.Fail(skep::testing::kAllVfsCalls, nth, SQLITE_IOERR, FaultVfs::Span::kFromThere);
-    LogStoreOptions options = LogOptionsFor(killed_.path());
-    options.tables.vfs = vfs.name();
-    const absl::Status opened = LogStore::Open(options).status();
+    sim_.vfs.faults().Fail(std::nullopt, nth, SQLITE_IOERR, FaultSpan::kFromThere);
+    const absl::Status opened = LogStore::Open(sim_.options).status();
     if (opened.ok()) break;
     ++interrupted;
     ASSERT_LT(nth, 2'000);
-    const TempDir copy = TempDir::InMemory();
-    CopyFiles(killed_.path(), copy.path());
-    ASSERT_THAT(LoadFromLog(copy.path()), IsOkAndHolds(expected_)) << nth;
+    ASSERT_THAT(LoadFromSimDisk(), IsOkAndHolds(expected_)) << nth;
   }
   EXPECT_GT(interrupted, 20);
-  EXPECT_THAT(Load(), IsOkAndHolds(expected_));
+  EXPECT_THAT(LoadFromSimDisk(), IsOkAndHolds(expected_));
 }
 
 TEST_F(LogRecovery, ATornLastUnitIsNormal) {
@@ -495,16 +504,15 @@ TEST_F(LogRecovery, UnitsOfAnotherProgramAreRefusedWithTheirPlace) {
 
 TEST_F(LogRecovery, AStartOnAFullDiskSaysWhatItNeedsRoomFor) {
   MakeKilled();
-  LogStoreOptions options = LogOptionsFor(killed_.path());
-  options.tables.vfs = vfs_.name();
+  sim_.CopyFrom(killed_);
   for (const StoreForm form : {StoreForm::kLog, StoreForm::kTables}) {
-    vfs_.Fail(Mask(VfsCall::kWrite), 1, SQLITE_FULL, FaultVfs::Span::kFromThere);
-    const absl::Status status = OpenStore(form, options).status();
+    FillDisk();
+    const absl::Status status = OpenStore(form, sim_.options).status();
     EXPECT_THAT(status, HasReason(ErrorReason::kStoreFull));
     EXPECT_THAT(status, HasMessage(HasSubstr("free some, then start again. Nothing is lost")));
-    vfs_.Heal();
+    sim_.vfs.faults().Heal();
   }
-  EXPECT_THAT(Load(), IsOkAndHolds(expected_));
+  EXPECT_THAT(LoadFromSimDisk(), IsOkAndHolds(expected_));
 }
 
 // nothing between tables and log is missing unseen.

@@ -9,8 +9,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/fs/posix_in_place_file.h"
 #include "storage/meta/sqlite/sqlite_store.h"
+#include "tests/storage/meta/sim_store.h"
 #include "tests/storage/meta/store_files.h"
-#include "tests/testing/fault_vfs.h"
 #include "tests/testing/random_effects.h"
 #include "tests/testing/seeds.h"
 #include "tests/testing/status_matchers.h"
@@ -19,14 +19,12 @@
 namespace skep::meta {
 namespace {
 
-using skep::testing::FaultVfs;
+using sim::VfsCall;
+using skep::testing::FaultSpan;
 using skep::testing::HasReason;
 using skep::testing::IsOk;
-using skep::testing::kAllVfsCalls;
-using skep::testing::Mask;
 using skep::testing::RandomEffects;
 using skep::testing::TempDir;
-using skep::testing::VfsCall;
 
 constexpr int kUnits = 5;
 constexpr uint64_t kSeed = 5;
@@ -39,9 +37,8 @@ struct Known {
   int acknowledged = 0;
 };
 
-SqliteOptions FaultOptions(const TempDir& dir, const FaultVfs& vfs) {
-  SqliteOptions options = OptionsFor(dir.path());
-  options.vfs = vfs.name();
+SqliteOptions FaultOptions(const SimStore& disk) {
+  SqliteOptions options = disk.options.tables;
   options.checkpoint_frames = 8;  // checkpoints belong to the story
   return options;
 }
@@ -57,7 +54,7 @@ Known RunUnits(const SqliteOptions& options, std::unique_ptr<SqliteStore>& store
   store = *std::move(opened);
   // Whatever failed on the way, a store that opens works with its log (a switch that failed
   // unnoticed would leave it with SQLite's slower journal).
-  EXPECT_TRUE(std::filesystem::exists(options.path + "-wal"));
+  EXPECT_THAT(options.fs->Stat(options.path + "-wal"), IsOk());
   RandomEffects random(kSeed);
   for (int i = 0; i < kUnits; ++i) {
     const Effects unit = random.NextUnit(4);
@@ -92,32 +89,32 @@ void ExpectKept(const Known& known, const std::string& dir, const std::string& h
 
 struct Fault {
   std::string name;
-  uint32_t calls;
+  VfsCall call;
   int code;
 };
 
 class SqliteFault : public ::testing::TestWithParam<Fault> {
  protected:
   // Fails the nth such call for n = 1, 2, … until a run meets no failure.
-  void FailEveryNth(FaultVfs::Span span) {
+  void FailEveryNth(FaultSpan span) {
     int met = 0;
     for (int nth = 1;; nth += nth < 8 ? 1 : skep::testing::LoopStep(5)) {
       SCOPED_TRACE(GetParam().name + " " + std::to_string(nth));
-      const TempDir dir = TempDir::InMemory();
       const TempDir killed = TempDir::InMemory();
       const TempDir power_cut = TempDir::InMemory();
-      FaultVfs vfs;
-      vfs.Fail(GetParam().calls, nth, GetParam().code, span);
+      SimStore disk;
+      disk.vfs.faults().Fail(GetParam().call, nth, GetParam().code, span);
       std::unique_ptr<SqliteStore> store;
-      const Known known = RunUnits(FaultOptions(dir, vfs), store);
-      const bool fired = vfs.fired();
-      vfs.Heal();
-      CopyFiles(dir.path(), killed.path());
-      vfs.SaveSyncedImage(power_cut.path());
+      const Known known = RunUnits(FaultOptions(disk), store);
+      const bool fired = disk.vfs.faults().fired();
+      disk.vfs.faults().Heal();
+      disk.SaveTo(killed);
+      disk.SavePowerCutTo(power_cut);
       store.reset();
+      disk.SaveTo(disk.dir);
       ExpectKept(known, killed.path(), "after a kill");
       ExpectKept(known, power_cut.path(), "after a power cut");
-      ExpectKept(known, dir.path(), "after an orderly end");
+      ExpectKept(known, disk.dir.path(), "after an orderly end");
       if (HasFatalFailure() || HasNonfatalFailure()) return;
       if (!fired) {
         EXPECT_EQ(known.acknowledged, kUnits);
@@ -130,50 +127,53 @@ class SqliteFault : public ::testing::TestWithParam<Fault> {
   }
 };
 
-TEST_P(SqliteFault, OneFailureIsToldHonestly) { FailEveryNth(FaultVfs::Span::kOnce); }
+TEST_P(SqliteFault, OneFailureIsToldHonestly) { FailEveryNth(FaultSpan::kOnce); }
 
-TEST_P(SqliteFault, FailureFromThereOnIsToldHonestly) { FailEveryNth(FaultVfs::Span::kFromThere); }
+TEST_P(SqliteFault, FailureFromThereOnIsToldHonestly) { FailEveryNth(FaultSpan::kFromThere); }
 
 INSTANTIATE_TEST_SUITE_P(
     Calls,
     SqliteFault,
-    ::testing::Values(Fault{"WriteFull", Mask(VfsCall::kWrite), SQLITE_FULL},
-                      Fault{"WriteError", Mask(VfsCall::kWrite), SQLITE_IOERR_WRITE},
-                      Fault{"Sync", Mask(VfsCall::kSync), SQLITE_IOERR_FSYNC},
-                      Fault{"Open", Mask(VfsCall::kOpen), SQLITE_CANTOPEN},
-                      Fault{"Read", Mask(VfsCall::kRead), SQLITE_IOERR_READ},
-                      Fault{"FileSize", Mask(VfsCall::kFileSize), SQLITE_IOERR_FSTAT},
-                      Fault{"SharedMemory", Mask(VfsCall::kShmMap), SQLITE_IOERR_SHMSIZE}),
+    ::testing::Values(Fault{"WriteFull", VfsCall::kWrite, SQLITE_FULL},
+                      Fault{"WriteError", VfsCall::kWrite, SQLITE_IOERR_WRITE},
+                      Fault{"Sync", VfsCall::kSync, SQLITE_IOERR_FSYNC},
+                      Fault{"Open", VfsCall::kOpen, SQLITE_CANTOPEN},
+                      Fault{"Read", VfsCall::kRead, SQLITE_IOERR_READ},
+                      Fault{"FileSize", VfsCall::kFileSize, SQLITE_IOERR_FSTAT},
+                      Fault{"SharedMemory", VfsCall::kShmMap, SQLITE_IOERR_SHMSIZE}),
     [](const auto& info) { return info.param.name; });
+
+// Leaves in `killed` a store whose units are all still in the write-ahead log.
+Known RunAndKill(const TempDir& killed) {
+  SimStore disk;
+  disk.options.tables.checkpoint_frames = 10'000;
+  std::unique_ptr<SqliteStore> store;
+  Known known = RunUnits(disk.options.tables, store);
+  disk.SaveTo(killed);
+  return known;
+}
 
 // A kill at some moment, then an error in the middle of the recovery from it, then a good start.
 TEST(SqliteRecovery, ThatFailsLosesNothing) {
-  const TempDir dir = TempDir::InMemory();
-  FaultVfs quiet;
-  std::unique_ptr<SqliteStore> store;
-  SqliteOptions options = FaultOptions(dir, quiet);
-  options.checkpoint_frames = 10'000;  // everything is still in the log
-  const Known known = RunUnits(options, store);
+  const TempDir killed = TempDir::InMemory();
+  const Known known = RunAndKill(killed);
   ASSERT_THAT(known.last, IsOk());
   int met = 0;
   for (int nth = 1;; ++nth) {
     SCOPED_TRACE(nth);
-    const TempDir copy = TempDir::InMemory();
-    const TempDir power_cut = TempDir::InMemory();
-    CopyFiles(dir.path(), copy.path());
-    FaultVfs vfs;
-    vfs.Fail(kAllVfsCalls, nth, SQLITE_IOERR, FaultVfs::Span::kFromThere);
-    SqliteOptions again = OptionsFor(copy.path());
-    again.vfs = vfs.name();
-    absl::StatusOr<std::unique_ptr<SqliteStore>> opened = SqliteStore::Open(again);
-    if (!vfs.fired()) {
+    SimStore copy;
+    copy.CopyFrom(killed);
+    copy.vfs.faults().Fail(std::nullopt, nth, SQLITE_IOERR, FaultSpan::kFromThere);
+    absl::StatusOr<std::unique_ptr<SqliteStore>> opened = SqliteStore::Open(copy.options.tables);
+    if (!copy.vfs.faults().fired()) {
       EXPECT_THAT(opened, IsOk());
       break;
     }
     // Whatever fails before the store is open is told; nothing was promised yet.
     EXPECT_FALSE(opened.ok());
     opened = absl::UnknownError("");
-    ExpectKept(known, copy.path(), "after a good start");
+    copy.SaveTo(copy.dir);
+    ExpectKept(known, copy.dir.path(), "after a good start");
     ++met;
     ASSERT_LT(nth, 2'000);
   }
@@ -225,15 +225,8 @@ class RecordingFiles final : public fs::InPlaceFiles {
 // a page that an earlier sync failed to carry is clean to the system, and no later sync takes
 // it: the log is written over itself before anything rests on it.
 TEST(SqliteRecovery, WritesTheLogAgainBeforeItReadsIt) {
-  const TempDir dir = TempDir::InMemory();
-  FaultVfs vfs;
-  std::unique_ptr<SqliteStore> store;
-  SqliteOptions options = FaultOptions(dir, vfs);
-  options.checkpoint_frames = 10'000;
-  const Known known = RunUnits(options, store);
   const TempDir killed = TempDir::InMemory();
-  CopyFiles(dir.path(), killed.path());
-  store.reset();
+  const Known known = RunAndKill(killed);
 
   RecordingFiles files;
   SqliteOptions again = OptionsFor(killed.path());
@@ -241,7 +234,7 @@ TEST(SqliteRecovery, WritesTheLogAgainBeforeItReadsIt) {
   const std::string log = again.path + "-wal";
   const auto bytes = static_cast<int64_t>(std::filesystem::file_size(log));
   ASSERT_GT(bytes, 0);
-  SKEP_ASSERT_OK_AND_ASSIGN(store, SqliteStore::Open(again));
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto store, SqliteStore::Open(again));
   ASSERT_TRUE(files.seen().contains(log));
   EXPECT_EQ(files.seen().at(log).written, bytes);
   EXPECT_TRUE(files.seen().at(log).synced);
@@ -250,31 +243,22 @@ TEST(SqliteRecovery, WritesTheLogAgainBeforeItReadsIt) {
 
 // the answer of a start rests on what is on the disk, not on what the system kept in memory.
 TEST(SqliteRecovery, MakesTheLogDurableBeforeItAnswers) {
-  const TempDir dir = TempDir::InMemory();
-  FaultVfs quiet;
-  std::unique_ptr<SqliteStore> store;
-  SqliteOptions options = FaultOptions(dir, quiet);
-  options.checkpoint_frames = 10'000;
-  const Known known = RunUnits(options, store);
   const TempDir killed = TempDir::InMemory();
-  CopyFiles(dir.path(), killed.path());
-  store.reset();
+  const Known known = RunAndKill(killed);
 
-  FaultVfs vfs;  // knows of no sync so far: a power cut now would leave nothing
-  SqliteOptions again = OptionsFor(killed.path());
-  again.vfs = vfs.name();
-  SKEP_ASSERT_OK_AND_ASSIGN(store, SqliteStore::Open(again));
-  EXPECT_GE(vfs.syncs(), 2);  // the log, then the file
+  SimStore disk;
+  disk.CopyFrom(killed, /*synced=*/false);  // a power cut now would leave nothing
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto store, SqliteStore::Open(disk.options.tables));
+  EXPECT_GE(disk.vfs.syncs(), 2);  // the log, then the file
   const TempDir power_cut = TempDir::InMemory();
-  vfs.SaveSyncedImage(power_cut.path());
+  disk.SavePowerCutTo(power_cut);
   ExpectKept(known, power_cut.path(), "after a power cut behind the start");
 }
 
 TEST(SqliteStore, WritesNothingMoreAfterAnUnknownOutcome) {
-  const TempDir dir = TempDir::InMemory();
-  FaultVfs vfs;
+  SimStore disk;
   SKEP_ASSERT_OK_AND_ASSIGN(std::unique_ptr<SqliteStore> store,
-                            SqliteStore::Open(FaultOptions(dir, vfs)));
+                            SqliteStore::Open(FaultOptions(disk)));
   RandomEffects random(1);
   StoredState sure;
   const Effects first = random.NextUnit(4);
@@ -283,38 +267,39 @@ TEST(SqliteStore, WritesNothingMoreAfterAnUnknownOutcome) {
   StoredState maybe = sure;
   const Effects unknown = random.NextUnit(4);
   ApplyEffects(maybe, unknown);
-  vfs.Fail(Mask(VfsCall::kSync), 1, SQLITE_IOERR_FSYNC);
+  disk.vfs.faults().Fail(VfsCall::kSync, 1, SQLITE_IOERR_FSYNC);
   ASSERT_THAT(store->Append(unknown), HasReason(ErrorReason::kOutcomeUnknown));
-  const int syncs = vfs.syncs();
+  const int syncs = disk.vfs.syncs();
   EXPECT_THAT(store->Append(random.NextUnit(4)), HasReason(ErrorReason::kOutcomeUnknown));
   EXPECT_THAT(store->Load(), HasReason(ErrorReason::kOutcomeUnknown));
   store->Idle();
   store.reset();
-  EXPECT_EQ(vfs.syncs(), syncs);
-  const absl::StatusOr<StoredState> loaded = LoadFrom(dir.path());
+  EXPECT_EQ(disk.vfs.syncs(), syncs);
+  disk.SaveTo(disk.dir);
+  const absl::StatusOr<StoredState> loaded = LoadFrom(disk.dir.path());
   ASSERT_THAT(loaded, IsOk());
   EXPECT_TRUE(*loaded == sure || *loaded == maybe);
 }
 
 TEST(SqliteStore, GoesOnAfterAFullDisk) {
-  const TempDir dir = TempDir::InMemory();
-  FaultVfs vfs;
+  SimStore disk;
   SKEP_ASSERT_OK_AND_ASSIGN(std::unique_ptr<SqliteStore> store,
-                            SqliteStore::Open(FaultOptions(dir, vfs)));
+                            SqliteStore::Open(FaultOptions(disk)));
   RandomEffects random(1);
   StoredState expected;
   for (int i = 0; i < 10; ++i) {
     const Effects unit = random.NextUnit(12);  // of several pages
-    vfs.Fail(Mask(VfsCall::kWrite), 1 + i % 5, SQLITE_FULL, FaultVfs::Span::kFromThere);
+    disk.vfs.faults().Fail(VfsCall::kWrite, 1 + i % 5, SQLITE_FULL, FaultSpan::kFromThere);
     const absl::Status refused = store->Append(unit);
     EXPECT_THAT(refused, HasReason(ErrorReason::kStoreFull));
-    vfs.Heal();
+    disk.vfs.faults().Heal();
     EXPECT_THAT(store->Load(), skep::testing::IsOkAndHolds(expected));
     ASSERT_THAT(store->Append(unit), IsOk());
     ApplyEffects(expected, unit);
   }
   store.reset();
-  EXPECT_THAT(LoadFrom(dir.path()), skep::testing::IsOkAndHolds(expected));
+  disk.SaveTo(disk.dir);
+  EXPECT_THAT(LoadFrom(disk.dir.path()), skep::testing::IsOkAndHolds(expected));
 }
 
 }  // namespace
