@@ -12,6 +12,7 @@
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/base_wire.h"
+#include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
@@ -27,9 +28,16 @@ bool MayHaveFiles(fs::FileSystem& fs, const std::string& dir) {
   return !entries.ok() || !entries->empty();
 }
 
-constexpr char kDroppedCopy[] =
-    ": a dropped table or partition that may have the rows; remove it, or if it is in the trash, "
-    "run `skepctl trash empty`";
+// It may be the only copy of the other rows, so the way to keep those comes first.
+std::string DescribeDropped(const std::string& dir) {
+  return dir +
+         ": a dropped table or partition that may have the rows, and the only copy of others. If "
+         "`skepctl show sizes DB` lists it, bring it back with UNDROP TABLE and erase there" +
+         (dir.find(acid::kTrashDir) == std::string::npos
+              ? ""
+              : ", or give it up with `skepctl trash empty DB.TABLE`") +
+         ". Otherwise copy the rows that you need, and remove it";
+}
 
 // Nothing says which table's rows such a directory has.
 void AddTemporary(fs::FileSystem& fs,
@@ -58,7 +66,7 @@ void SearchTrash(fs::FileSystem& fs,
     if (batch.reason != compact::TrashReason::kDropped) continue;
     for (const std::string& name : names) {
       const std::string dir = fs::JoinPath(batch.PathIn(parent), name);
-      if (MayHaveFiles(fs, dir)) copies.remaining.push_back(dir + kDroppedCopy);
+      if (MayHaveFiles(fs, dir)) copies.remaining.push_back(DescribeDropped(dir));
     }
   }
 }
@@ -72,21 +80,22 @@ void AddLeftDirectories(fs::FileSystem& fs,
   const auto is_new = [&](const std::string& dir) {
     return seen[fs::ParentPath(dir)].insert(fs::BaseName(dir)).second;
   };
-  const auto add = [&](const std::string& dir, bool remains, const char* advice) {
+  const auto add = [&](const std::string& dir, bool remains, const std::string& line) {
     if (is_new(dir) && MayHaveFiles(fs, dir))
-      (remains ? copies.remaining : copies.not_reached).push_back(dir + advice);
+      (remains ? copies.remaining : copies.not_reached).push_back(line);
   };
   is_new(table.location);
-  for (const std::string& dir : account.dropped_directories()) add(dir, true, kDroppedCopy);
+  for (const std::string& dir : account.dropped_directories()) add(dir, true, DescribeDropped(dir));
   for (const std::string& dir : account.former_locations())
-    add(dir, fs::IsInsideAny(roots, dir), ": a move has left a copy there; remove it");
+    add(dir, fs::IsInsideAny(roots, dir), dir + ": a move has left a copy there; remove it");
   for (const std::string& dir : account.external_locations())
-    add(dir, fs::IsInsideAny(roots, dir), kDroppedCopy);
+    add(dir, fs::IsInsideAny(roots, dir), DescribeDropped(dir));
   for (const std::string& dir : account.reused_locations()) {
     add(dir,
         false,
-        ": it has had the rows, but a table may use it, or it may have the only copy of "
-        "others; look for the rows there");
+        dir +
+            ": it has had the rows, but a table may use it, or it may have the only copy of "
+            "others; look for the rows there");
   }
   // The trash is searched last, so a table that is on its way there is found.
   for (const auto& [parent, names] : seen) {

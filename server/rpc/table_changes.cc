@@ -115,7 +115,8 @@ absl::Status CheckEmpty(fs::FileSystem& fs, const state::CreateTable& command) {
       if (entry.name.starts_with('.') || BelongsToWrite(entry, command.write_id)) continue;
       return MakeError(ErrorReason::kLocationNotAllowed,
                        fmt::format("{} is not empty: it holds '{}'; use skepctl register table for "
-                                   "an existing table, or choose another location",
+                                   "an existing table, UNDROP TABLE for one that was dropped with "
+                                   "its files kept, or choose another location",
                                    dir.path,
                                    Printable(entry.name)),
                        {{"path", dir.path}, {"entry", Printable(entry.name)}});

@@ -126,6 +126,22 @@ class ErasureReport(ReplicaCase):
                      INSERT INTO t VALUES ('MARKER', 1); CREATE TABLE u AS SELECT s FROM t; DROP TABLE t; ALTER TABLE u RENAME TO t""")
         self.assertIn(f"{own}: a dropped table or partition", "".join(erase(self, "t")["remaining"]))
 
+    def test_the_advice_for_a_dropped_table_keeps_its_other_rows(self):
+        for name, drop in (("kept", ("drop", "table", f"{self.database}.kept", "--yes")),
+                           ("trashed", ("sql", f"DROP TABLE {self.database}.trashed"))):
+            self.sql(f"""CREATE TABLE IF NOT EXISTS t (s string); INSERT INTO t VALUES ('MARKER'), ('a');
+                         ALTER TABLE t RENAME TO {name}; CREATE TABLE t LIKE {name}""")
+            self.ctl(*drop)
+            if name == "trashed":
+                self.await_trash()
+            (line,) = erase(self, "t")["remaining"]
+            self.assertEqual(("UNDROP TABLE" in line, "trash empty DB.TABLE" in line), (True, name == "trashed"))
+            sizes = json.loads(self.ctl("show", "sizes", self.database, "--json"))["uses"]
+            self.assertIn((line.split(": ")[0], name), [(use["directory"], use["table"]["table"]) for use in sizes])
+            self.sql(f"UNDROP TABLE {name}")
+            self.assertEqual([erase(self, table)["remaining"] for table in (name, "t")], [[], []])
+            self.assertEqual(self.sql(f"SELECT s FROM {name}"), [["a"]])
+
     def test_the_files_of_killed_clients_are_named(self):
         self.sql("CREATE TABLE t AS SELECT 'MARKER' AS s")
         self.enterContext(mock.patch.dict(self.env, TMPDIR=str(self.home)))

@@ -57,7 +57,11 @@ class EraseJob {
     // Nothing is deleted for someone who may not finish the work.
     for (size_t i = 0; i < tables_.size(); ++i) {
       SKEP_ASSIGN_OR_RETURN(const auto views, client::FindViewsToErase(session_, tables_[i]));
-      for (const TableName& view : views) SKEP_RETURN_IF_ERROR(AddTable(view));
+      for (const TableName& view : views) {
+        // This needs the highest role, so a refusal names the one to grant.
+        SKEP_RETURN_IF_ERROR(client::FindViewsToErase(session_, {{.name = view}}).status());
+        SKEP_RETURN_IF_ERROR(AddTable(view));
+      }
     }
     return CountMatches();
   }

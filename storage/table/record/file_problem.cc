@@ -39,7 +39,8 @@ std::string WayOut(const FileProblem& problem, const std::string& object) {
                                              : ", or make its rows part of the table " + accept);
   }
   return fmt::format(
-      "{} it back from a backup. If a compaction wrote it, move what is left of its output out and "
+      "{} it back from a backup or a replica. If a compaction wrote it, move what is left of its "
+      "output out and "
       "restore its inputs (`skepctl trash list {}`). Failing that, {}{}accept the loss {}",
       problem.kind == FileProblem::Kind::kChanged ? "Put"
                                                   : "Check that the warehouse is mounted, or put",
