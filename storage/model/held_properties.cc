@@ -27,7 +27,15 @@ std::vector<std::string> HoldDeletingProperties(
     const std::function<bool(const std::string& key)>& stays) {
   std::vector<std::string> notes;
   for (const auto& [key, value] : Properties(properties)) {
-    if (!NeedsConfirmation(key, value) || (stays && stays(key))) continue;
+    if (stays && stays(key)) continue;
+    if (AsciiEqualsIgnoreCase(key, kEraseWithinProperty)) {
+      notes.push_back(
+          fmt::format("{}={} stays in effect: deleted rows are erased within that time, and "
+                      "history lasts a quarter of it",
+                      key,
+                      Printable(value)));
+    }
+    if (!NeedsConfirmation(key, value)) continue;
     properties.erase(key);
     properties[HeldPropertyName(key)] = value;
     notes.push_back(DescribeHeldProperty(key, value) + "; " +

@@ -17,6 +17,7 @@ std::string HeldPropertyName(std::string_view key);
 
 // Puts the partitions' retention period and the purge properties on hold, except those for which
 // `stays` is true. Returns a note for each, with what it would remove and how to confirm it.
+// skep.erase.within only gets a note, because it may be a legal duty and removes no current row.
 std::vector<std::string> HoldDeletingProperties(
     const TableName& table,
     Properties& properties,

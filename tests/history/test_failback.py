@@ -94,7 +94,7 @@ class Failback(ReplicaCase):
             self.assertIn(f"{name}: it has had the rows", erasure)
 
     def test_a_suspended_table_goes_aside_and_stops_expiring(self):
-        self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d');
+        self.sql("""CREATE TABLE t (k int) PARTITIONED BY (p int) TBLPROPERTIES ('partition.retention.period' = '9d', 'skep.erase.within' = '9d');
                     INSERT INTO t VALUES (1, 1)""")
         self.replicate()
         self.promote()
@@ -104,6 +104,7 @@ class Failback(ReplicaCase):
         self.refused("ahead of the store", "SELECT * FROM t")
         report = json.loads(self.target.ctl(*self.command()))
         self.assertEqual((report["keptAside"][0]["ownWriteIds"], report["copiedFiles"], self.sql("SELECT k FROM t")), (None, 0, [[1]]))
+        self.assertIn("_before_failback.t: skep.erase.within=9d stays in effect", "".join(report["warnings"]))
         self.fails("_before_failback.t: partition.retention.period=9d is on hold", "doctor")
 
     def test_a_write_during_the_failback_arrives(self):

@@ -27,6 +27,14 @@ class HeldProperties(ReplicaCase):
         found = json.loads(self.try_ctl("doctor", "--json").stdout)["findings"]
         return [one for one in found if one["check"] == "retention" and f"{self.database}." in one["problem"]]
 
+    def test_a_new_location_holds_them_and_warns_of_erasure(self):
+        erasing = {"skep.erase.within": "28d"}
+        self.sql(f"CREATE EXTERNAL TABLE t {LAYOUT} {clause(DELETING | erasing)}")
+        done = self.try_ctl("sql", f"ALTER TABLE {self.table} SET LOCATION '{self.place.with_name('other')}'")
+        self.assertEqual((done.returncode, deleting(self, "t")), (0, HELD | erasing))
+        self.assertIn("partition.retention.period=30d is on hold", done.stderr)
+        self.assertIn("skep.erase.within=28d stays in effect", done.stderr)
+
     def test_like_leaves_them_out(self):
         self.sql(f"CREATE TABLE t {LAYOUT} {clause({**DELETING, 'skep.erase.within': '28d'})}")
         said = self.said("CREATE TABLE u LIKE t TBLPROPERTIES ('skip.trash'='false')")

@@ -127,6 +127,9 @@ class FailbackPlanner {
       const TableName aside = is_aside ? table.name : NameAside(table.name);
       if (!is_aside) SKEP_RETURN_IF_ERROR(CheckMayGoAside(table, aside));
       plan_.former.push_back({table, aside});
+      Properties properties = table.properties;
+      for (const std::string& note : HoldDeletingProperties(aside, properties))
+        plan_.warnings.insert(aside.ToString() + ": " + note);
       renames |= !is_aside;
       SKEP_ASSIGN_OR_RETURN(
           const auto replicas,
@@ -217,7 +220,9 @@ absl::StatusOr<bool> Demote(Session& second,
 // It must not go on dropping partitions, which may have the last copy of rows.
 absl::Status PutAside(Session& first, const FailbackPlan::Former& former, const LockOptions& lock) {
   const TableInfo& table = former.table;
-  if (Properties held = table.properties; !HoldDeletingProperties(table.name, held).empty()) {
+  Properties held = table.properties;
+  HoldDeletingProperties(table.name, held);
+  if (held != table.properties) {
     v1::SetTablePropertiesRequest hold;
     wire::ToProto(table.name, hold.mutable_name());
     for (const auto& [key, value] : table.properties) {

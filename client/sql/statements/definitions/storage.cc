@@ -12,6 +12,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/s3_schemes.h"
+#include "storage/model/held_properties.h"
 #include "storage/model/hive/hive_storage.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
@@ -149,6 +151,11 @@ absl::Status SetStorage(Context& context, const Name& name, const PartitionTerms
     SKEP_ASSIGN_OR_RETURN(changed.location,
                           fs::NormalizeLocation(fs::AbsoluteLocation(
                               context.environment.working_directory, *change.location)));
+  }
+  if (external && changed.location != table.location &&
+      fs::SpelledAsInside(table.location, changed.location) != table.location) {
+    for (const std::string& note : HoldDeletingProperties(table.name, changed.properties))
+      context.environment.warn(note);
   }
   const bool keeps_files = changed.format == table.format && changed.location == table.location;
   if (keeps_files && changed.properties == table.properties) return absl::OkStatus();
