@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import time
 from random import Random
@@ -106,6 +107,24 @@ class Failback(ReplicaCase):
         self.assertEqual((report["keptAside"][0]["ownWriteIds"], report["copiedFiles"], self.sql("SELECT k FROM t")), (None, 0, [[1]]))
         self.assertIn("_before_failback.t: skep.erase.within=9d stays in effect", "".join(report["warnings"]))
         self.fails("_before_failback.t: partition.retention.period=9d is on hold", "doctor")
+
+    def test_a_first_site_that_is_down_or_has_lost_its_store_is_named(self):
+        site = type("Lost", (Site,), {})
+        self.addCleanup(site.doClassCleanups)
+        site.setUpClass()
+        lost = site()
+        lost.ctl("sql", f"CREATE DATABASE {self.database}; CREATE TABLE {self.table} AS SELECT 1 AS k")
+        lost.ctl("replicate", f"{self.database}.*", "--to", self.target.env["SKEP_ENDPOINT"])
+        self.promote()
+        lost.stop_daemon()
+        self.target.fails("check --to", *self.command(to=lost), "--timeout", "1s")
+        for path in lost.home.rglob("skep.db*"):
+            path.unlink()
+        lost.start_daemon()
+        advice = re.search("`skepctl (accept-warehouse .*)` there", self.target.try_ctl(*self.command(to=lost)).stderr)
+        lost.ctl(*advice[1].split(), "--yes")
+        self.target.ctl(*self.command(to=lost))
+        self.assertEqual(lost.ctl("read", self.table, "-o", "csv").split(), ["k", "1"])
 
     def test_a_write_during_the_failback_arrives(self):
         self.sql("CREATE TABLE t AS SELECT 1 AS k")

@@ -69,7 +69,7 @@ class FailbackPlanner {
  private:
   absl::Status ReadFirstSite() {
     absl::StatusOr<SourceSnapshot> taken = SourceSnapshot::Take(first_, {});
-    SKEP_RETURN_IF_ERROR(Annotate(taken.status(), "on " + first_.impl().options().endpoint));
+    SKEP_RETURN_IF_ERROR(AboutTarget(taken.status(), first_));
     at_first_ = *std::move(taken);
     SKEP_RETURN_IF_ERROR(at_first_.txn->Commit());
     SKEP_ASSIGN_OR_RETURN(at_first_.tables, ListReadableTablesAndViews(first_));
@@ -290,6 +290,12 @@ absl::Status CopyAndDemote(Session& second,
                    ", ",
                    [](const std::string& name) { return name + kAsideSuffix; }) +
           ": " + MessageOf(round.status()));
+    }
+    if (ErrorMetadata about = MetadataOf(round.status()); about["marker"] == "foreign") {
+      return CannotFailBack(
+          "the first site has an empty store; restore its own, or else run `skepctl "
+          "accept-warehouse " +
+          Printable(about["path"]) + "` there, and do not import its tables");
     }
     SKEP_RETURN_IF_ERROR(round.status());
     for (const ReplicatedTable& table : *round) {

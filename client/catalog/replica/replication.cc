@@ -29,15 +29,6 @@ absl::Status CannotReplicate(const std::string& what, const std::string& why) {
                    {{"table", what}, {"operation", "replicate"}});
 }
 
-// A caller takes any other error of a connection for the source's.
-absl::Status AboutTarget(const absl::Status& status, const Session& target) {
-  std::string where = "on the target " + target.impl().options().endpoint;
-  if (absl::IsUnavailable(status)) where += " (check --to, and that skepd is running there)";
-  if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status))
-    where += " (--to-token-file gives its token)";
-  return Annotate(status, where);
-}
-
 // One attempt, in one transaction of each server.
 class ReplicationRound {
  public:
@@ -334,6 +325,14 @@ absl::StatusOr<std::vector<ReplicatedTable>> ReplicateOnce(Session& source,
 }
 
 }  // namespace
+
+absl::Status AboutTarget(const absl::Status& status, const Session& target) {
+  std::string where = "on the target " + target.impl().options().endpoint;
+  if (absl::IsUnavailable(status)) where += " (check --to, and that skepd is running there)";
+  if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status))
+    where += " (--to-token-file gives its token)";
+  return Annotate(status, where);
+}
 
 absl::StatusOr<std::vector<ReplicatedTable>> ReplicateTables(Session& source,
                                                              Session& target,

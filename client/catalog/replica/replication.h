@@ -48,4 +48,7 @@ absl::StatusOr<std::vector<TableInfo>> PromoteReplicas(Session& session,
                                                        fs::FileSystem& fs,
                                                        const ReplicationOptions& options);
 
+// Names the target in its error, since a caller takes any other for the source's.
+absl::Status AboutTarget(const absl::Status& status, const Session& target);
+
 }  // namespace skep::client
