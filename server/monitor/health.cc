@@ -79,7 +79,8 @@ void FindLowSpace(const Overview& o, Findings& found) {
     check("the warehouse root " + root.root,
           root.space,
           "`skepctl show sizes` shows what takes the space, and `skepctl trash empty` frees the "
-          "trash");
+          "trash; what an overwrite has replaced goes there after `skepctl compact TABLE --type "
+          "major`");
   }
   if (!o.daemon.store_full)
     check("the disk of " + o.daemon.store_path, o.daemon.store_space, "free space there");

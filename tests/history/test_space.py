@@ -55,6 +55,14 @@ class Emptying(SpaceCase):
             self.refused(f"no longer has version {last}", f"SELECT * FROM t FOR SYSTEM_VERSION AS OF {last}")
             self.assertEqual([self.at(version) for version in range(last + 1, len(states))], states[last + 1:])
 
+    def test_overwritten_files_are_freed_without_a_write(self):
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; INSERT OVERWRITE TABLE t VALUES (2)")
+        live = list(self.place.glob("base*/bucket*"))
+        self.compact(self.table, "major")
+        wait_for(self.batches, "the cleaner")
+        self.ctl("trash", "empty", self.table, "--yes")
+        self.assertEqual(list(self.place.rglob("bucket*")), live)
+
     def test_trash_that_a_repair_may_need_stays(self):
         self.rewrite(1)
         self.sql("ALTER TABLE t SET TBLPROPERTIES ('NO_CLEANUP' = 'true')")
