@@ -32,7 +32,7 @@ bool MayHaveFiles(fs::FileSystem& fs, const std::string& dir) {
 std::string DescribeDropped(const std::string& dir) {
   return dir +
          ": a dropped table or partition that may have the rows, and the only copy of others. If "
-         "`skepctl show sizes DB` lists it, bring it back with UNDROP TABLE and erase there" +
+         "`skepctl show sizes` lists it, bring it back with UNDROP TABLE and erase there" +
          (dir.find(acid::kTrashDir) == std::string::npos
               ? ""
               : ", or give it up with `skepctl trash empty DB.TABLE`") +

@@ -80,7 +80,7 @@ void FindLowSpace(const Overview& o, Findings& found) {
           root.space,
           "`skepctl show sizes` shows what takes the space, and `skepctl trash empty` frees the "
           "trash; what an overwrite has replaced goes there after `skepctl compact TABLE --type "
-          "major`");
+          "minor`");
   }
   if (!o.daemon.store_full)
     check("the disk of " + o.daemon.store_path, o.daemon.store_space, "free space there");

@@ -136,8 +136,8 @@ class ErasureReport(ReplicaCase):
                 self.await_trash()
             (line,) = erase(self, "t")["remaining"]
             self.assertEqual(("UNDROP TABLE" in line, "trash empty DB.TABLE" in line), (True, name == "trashed"))
-            sizes = json.loads(self.ctl("show", "sizes", self.database, "--json"))["uses"]
-            self.assertIn((line.split(": ")[0], name), [(use["directory"], use["table"]["table"]) for use in sizes])
+            sizes = json.loads(self.ctl("show", "sizes", "--json"))["uses"]
+            self.assertIn((line.split(": ")[0], name), [(use["directory"], use["table"]["table"]) for use in sizes if "table" in use])
             self.sql(f"UNDROP TABLE {name}")
             self.assertEqual([erase(self, table)["remaining"] for table in (name, "t")], [[], []])
             self.assertEqual(self.sql(f"SELECT s FROM {name}"), [["a"]])

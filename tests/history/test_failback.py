@@ -121,7 +121,7 @@ class Failback(ReplicaCase):
         for path in lost.home.rglob("skep.db*"):
             path.unlink()
         lost.start_daemon()
-        advice = re.search("`skepctl (accept-warehouse .*)` there", self.target.try_ctl(*self.command(to=lost)).stderr)
+        advice = re.search("`skepctl (accept-warehouse .*)` and then, unless you will fail back", self.target.try_ctl(*self.command(to=lost)).stderr)
         lost.ctl(*advice[1].split(), "--yes")
         self.target.ctl(*self.command(to=lost))
         self.assertEqual(lost.ctl("read", self.table, "-o", "csv").split(), ["k", "1"])

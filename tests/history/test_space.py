@@ -56,12 +56,12 @@ class Emptying(SpaceCase):
             self.assertEqual([self.at(version) for version in range(last + 1, len(states))], states[last + 1:])
 
     def test_overwritten_files_are_freed_without_a_write(self):
-        self.sql("CREATE TABLE t AS SELECT 1 AS k; INSERT OVERWRITE TABLE t VALUES (2)")
-        live = list(self.place.glob("base*/bucket*"))
-        self.compact(self.table, "major")
+        self.sql("CREATE TABLE t AS SELECT 1 AS k; INSERT OVERWRITE TABLE t VALUES (2); INSERT INTO t VALUES (3)")
+        live = {*self.place.glob("*_0000002/bucket*"), *self.place.glob("*_0000003*/bucket*")}
+        self.compact(self.table, "minor")
         wait_for(self.batches, "the cleaner")
         self.ctl("trash", "empty", self.table, "--yes")
-        self.assertEqual(list(self.place.rglob("bucket*")), live)
+        self.assertEqual(set(self.place.rglob("bucket*")), live)
 
     def test_trash_that_a_repair_may_need_stays(self):
         self.rewrite(1)

@@ -291,12 +291,6 @@ absl::Status CopyAndDemote(Session& second,
                    [](const std::string& name) { return name + kAsideSuffix; }) +
           ": " + MessageOf(round.status()));
     }
-    if (ErrorMetadata about = MetadataOf(round.status()); about["marker"] == "foreign") {
-      return CannotFailBack(
-          "the first site has an empty store; restore its own, or else run `skepctl "
-          "accept-warehouse " +
-          Printable(about["path"]) + "` there, and do not import its tables");
-    }
     SKEP_RETURN_IF_ERROR(round.status());
     for (const ReplicatedTable& table : *round) {
       result.copied_files += table.copied_files;

@@ -37,7 +37,7 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kCorruptStore:
     case ErrorReason::kCorruptFile:
       if (IsChecksumMismatch(status)) return "Nothing was changed.";  // its message has the advice
-      return "Nothing was changed. Restore the file from a backup.";
+      return "Nothing was changed. Restore the file from a backup or a replica.";
     case ErrorReason::kMalformedDirectory:
       return "Nothing was changed. Restore missing files from a backup, or move foreign ones out.";
     case ErrorReason::kInternal:
