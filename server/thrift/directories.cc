@@ -98,7 +98,7 @@ std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
   const bool outside = !IsInWarehouse(caller.environment(), wanted);
   const int64_t unused_number = caller.WallSeconds();
   for (std::set<std::string> occupied;;) {
-    const std::string location = caller.Read([&](const state::State& state) {
+    std::string location = caller.Read([&](const state::State& state) {
       const auto is_free = [&](Text one) {
         return !occupied.contains(one) &&
                !((vacancy == Vacancy::kNeverUsed || outside) && state.locations().IsRetired(one)) &&

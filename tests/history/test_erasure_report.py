@@ -133,7 +133,7 @@ class ErasureReport(ReplicaCase):
                          ALTER TABLE t RENAME TO {name}; CREATE TABLE t LIKE {name}""")
             self.ctl(*drop)
             if name == "trashed":
-                self.await_trash()
+                wait_for(lambda: ".skep-trash" in self.ctl("show", "sizes", self.database), "the trash")
             (line,) = erase(self, "t")["remaining"]
             self.assertEqual(("UNDROP TABLE" in line, "trash empty DB.TABLE" in line), (True, name == "trashed"))
             sizes = json.loads(self.ctl("show", "sizes", "--json"))["uses"]

@@ -117,7 +117,7 @@ class Failback(ReplicaCase):
         lost.ctl("replicate", f"{self.database}.*", "--to", self.target.env["SKEP_ENDPOINT"])
         self.promote()
         lost.stop_daemon()
-        self.target.fails("check --to", *self.command(to=lost), "--timeout", "1s")
+        self.assertIn("check --to", self.target.try_ctl(*self.command(to=lost), "--timeout", "1s").stderr)
         for path in lost.home.rglob("skep.db*"):
             path.unlink()
         lost.start_daemon()

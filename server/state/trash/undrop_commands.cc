@@ -32,7 +32,7 @@ absl::StatusOr<std::string> LocationForUndrop(const Registry& registry, const Ta
   const auto is_free = [&](const std::string& location) {
     return registry.CheckFree(table.name, location, {}).ok();
   };
-  const absl::Status taken = registry.CheckFree(table.name, table.location, {});
+  absl::Status taken = registry.CheckFree(table.name, table.location, {});
   if (taken.ok()) return table.location;
   // No number helps if the name is taken, or if a table lies around them all.
   const std::string usual = UsualLocation(table.location);
