@@ -29,6 +29,20 @@ class Reads(SparkTest):
                 self.assertLessEqual(count, 3000, condition)
             self.compact(table, "major")
 
+    def test_a_row_group_without_a_minimum_is_read(self):
+        """Presto leaves out a long bound. Here its field gets an unknown number."""
+        directory, long = self.home / "warehouse/presto", "A" * 70
+        rows = self.spark.sql(f"SELECT * FROM VALUES (1, '{long}'), (2, 'hello'), (3, 'zebra') v(k, s)")
+        rows.coalesce(1).write.orc(str(self.home / "plain"), compression="none")
+        data, minimum = next((self.home / "plain").glob("*.orc")).read_bytes(), bytes([len(long)]) + long.encode()
+        self.assertIn(b"\x0a" + minimum, data)
+        directory.mkdir()
+        (directory / "000000_0").write_bytes(data.replace(b"\x0a" + minimum, b"\x7a" + minimum))
+        ddl = self.file("CREATE TABLE t (k int, s string) STORED AS ORC TBLPROPERTIES ('transactional'='true')")
+        self.ctl("register", "table", table := self.new_name(), directory, "--ddl", ddl)
+        self.sql(f"DELETE FROM {table} WHERE s = 'hello'")
+        self.assert_both_read(table, [(1, long), (3, "zebra")])
+
     def test_filters_on_parquet(self):
         table = self.table("(k int, s string) STORED AS PARQUET", *(f"INSERT INTO $ VALUES ({k}, 's{k}')" for k in range(3)))
         for condition in "k = 1", "s IN ('s1', 's11')":

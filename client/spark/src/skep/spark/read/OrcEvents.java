@@ -1,11 +1,13 @@
 package skep.spark.read;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.io.Closeables;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.apache.hadoop.conf.Configuration;
@@ -19,6 +21,7 @@ import org.apache.hadoop.hive.ql.io.sarg.SearchArgument;
 import org.apache.orc.OrcConf;
 import org.apache.orc.OrcFile;
 import org.apache.orc.Reader;
+import org.apache.orc.StringColumnStatistics;
 import org.apache.orc.TypeDescription;
 import org.apache.orc.impl.RecordReaderImpl;
 import skep.v1.EngineServiceOuterClass.RowId;
@@ -65,6 +68,24 @@ final class OrcEvents implements Closeable {
 
   ColumnVector column(int index) {
     return (file.getHasEvents() ? ((StructColumnVector) batch.cols[ROW]).fields : batch.cols)[index];
+  }
+
+  /**
+   * Presto and older Trino leave out a bound of strings that is long, and the library takes a row group without a minimum
+   * for one of nulls.
+   */
+  boolean mayLackBounds(TypeDescription type) {
+    if (type.getCategory() != TypeDescription.Category.STRING && type.getCategory() != TypeDescription.Category.VARCHAR) {
+      return false;
+    }
+    OrcFile.WriterImplementation writer = reader.getWriterVersion().getWriterImplementation();
+    Object statistics = Iterables.get(Arrays.asList(reader.getStatistics()), type.getId(), null);
+    if (writer == OrcFile.WriterImplementation.PRESTO || writer == OrcFile.WriterImplementation.TRINO
+        || !(statistics instanceof StringColumnStatistics)) {
+      return true;
+    }
+    StringColumnStatistics bounds = (StringColumnStatistics) statistics;
+    return bounds.getNumberOfValues() > 0 && (bounds.getLowerBound() == null || bounds.getUpperBound() == null);
   }
 
   /** Has this node decoded, but not its children. */

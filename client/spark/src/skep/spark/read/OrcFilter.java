@@ -4,9 +4,9 @@ import com.google.common.collect.Iterables;
 import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apache.hadoop.hive.common.type.HiveDecimal;
 import org.apache.hadoop.hive.ql.io.sarg.PredicateLeaf;
@@ -29,12 +29,12 @@ final class OrcFilter {
 
   private OrcFilter() {}
 
-  /** {@code columns} are those that have the table's type in the file. Returns null if nothing is left. */
-  static SearchArgument of(List<Condition> conditions, Map<String, TypeDescription> columns) {
+  /** {@code columns} gives null for one whose statistics are of no use. Returns null if nothing is left. */
+  static SearchArgument of(List<Condition> conditions, Function<String, TypeDescription> columns) {
     BinaryOperator<Step> and = (left, right) -> builder -> right.apply(left.apply(builder.startAnd())).end();
     BinaryOperator<Step> or = (left, right) -> builder -> right.apply(left.apply(builder.startOr())).end();
     return conditions.stream()
-        .map(condition -> condition.translate(leaf -> compare(leaf, columns.get(leaf.column)), and, or))
+        .map(condition -> condition.translate(leaf -> compare(leaf, columns.apply(leaf.column)), and, or))
         .filter(Objects::nonNull)
         .reduce(and)
         .map(step -> step.apply(SearchArgumentFactory.newBuilder().startAnd()).end().build())

@@ -50,12 +50,18 @@ final class OrcPartReader implements PartReader<ColumnarBatch> {
       events.includeRowIds();
     }
     batch = new ColumnarBatch(Arrays.stream(scan.output.fields()).map(this::column).toArray(ColumnVector[]::new));
-    events.start(part.start, part.end, OrcFilter.of(scan.conditions, unconverted));
+    events.start(part.start, part.end, OrcFilter.of(scan.conditions, this::comparable));
     ZoneId zone = Times.zone(part.layout().getZone());
     if (hasTimestamps && !TimeZone.getDefault().hasSameRules(TimeZone.getTimeZone(zone)) && events.writerZone().isEmpty()) {
       throw SkepException.notSupported(part + " names no time zone, so Spark would read it in its JVM's instead of " + zone
           + "; run a major compaction, or start the executors with -Duser.timezone=" + zone);
     }
+  }
+
+  /** Null unless the column's statistics can be compared with the table's values. */
+  private TypeDescription comparable(String column) {
+    TypeDescription type = unconverted.get(column);
+    return type == null || events.mayLackBounds(type) ? null : type;
   }
 
   private ColumnVector column(StructField field) {
