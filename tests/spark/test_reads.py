@@ -43,6 +43,11 @@ class Reads(SparkTest):
         self.sql(f"DELETE FROM {table} WHERE s = 'hello'")
         self.assert_both_read(table, [(1, long), (3, "zebra")])
 
+    def test_a_filter_that_spark_cannot_translate(self):
+        table = self.table("(k int, s string)", "INSERT INTO $ VALUES (1, 'true'), (2, 'false'), (3, NULL)")
+        self.sql("SET spark.sql.ansi.enabled=true")
+        self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE CAST(s AS boolean) OR k = 3"), [(1,), (3,)])
+
     def test_filters_on_parquet(self):
         table = self.table("(k int, s string) STORED AS PARQUET", *(f"INSERT INTO $ VALUES ({k}, 's{k}')" for k in range(3)))
         for condition in "k = 1", "s IN ('s1', 's11')":
