@@ -48,6 +48,13 @@ class Reads(SparkTest):
         self.sql("SET spark.sql.ansi.enabled=true")
         self.assertEqual(self.sql(f"SELECT k FROM {table} WHERE CAST(s AS boolean) OR k = 3"), [(1,), (3,)])
 
+    def test_a_planned_query_sees_the_writes_before_it_runs(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)")
+        frame = self.spark.sql(f"SELECT k FROM {table} JOIN range(3) ON k = id")
+        frame._jdf.queryExecution().executedPlan()
+        self.insert(table, [{"k": 2}])
+        self.assertCountEqual(frame.collect(), [(1,), (2,)])
+
     def test_filters_on_parquet(self):
         table = self.table("(k int, s string) STORED AS PARQUET", *(f"INSERT INTO $ VALUES ({k}, 's{k}')" for k in range(3)))
         for condition in "k = 1", "s IN ('s1', 's11')":

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,8 @@ public final class Query {
   private final Map<ScanRequest, ScanPlan> plans = new HashMap<>();
   private LockComponent lock;
   private Transaction txn;
+  /** The execution in which the transaction was begun, or null. */
+  private String beganIn;
   private volatile boolean sealed;
 
   Query(Connection connection) {
@@ -62,7 +65,7 @@ public final class Query {
   }
 
   private List<Object> identity() {
-    return Arrays.asList(QueryPlanningTracker.get(), context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY()));
+    return Arrays.asList(QueryPlanningTracker.get(), execution());
   }
 
   Connection connection() {
@@ -109,7 +112,9 @@ public final class Query {
     if (sealed) {
       return;
     }
-    if (lock == null) {
+    if (lock == null && beganIn == null) {  // a plan from before the execution may lack the session's own writes
+      replace(Transaction.forReading(connection), GRACE_MILLIS);
+    } else if (lock == null) {
       beginUnlessOpen();
     } else {
       replace(Transaction.withLock(connection, lock), 0);
@@ -129,13 +134,17 @@ public final class Query {
 
   private void beginUnlessOpen() {
     noteExecution();
-    if (txn == null || !txn.isOpen()) {
+    if (txn == null || !txn.isOpen() || !Objects.equals(beganIn, execution())) {
       replace(Transaction.forReading(connection), GRACE_MILLIS);
     }
   }
 
+  private String execution() {
+    return context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+  }
+
   private void noteExecution() {
-    String id = context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+    String id = execution();
     if (id != null) {
       executions.add(Long.valueOf(id));
     }
@@ -146,6 +155,7 @@ public final class Query {
       txn.close();
     }
     txn = next;
+    beganIn = execution();
     plans.clear();
     new Closer(next, executions.isEmpty() ? GRACE_MILLIS : grace).schedule();
   }
