@@ -105,13 +105,18 @@ public final class Connection {
     }
   }
 
-  static void sleep(long millis) {
+  public static void sleep(long millis) {
     try {
       Thread.sleep(millis);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new UncheckedIOException(new InterruptedIOException("interrupted while waiting for skepd"));
+      throw interrupted();
     }
+  }
+
+  /** For an InterruptedException, whose flag it sets again. */
+  static UncheckedIOException interrupted() {
+    Thread.currentThread().interrupt();
+    return new UncheckedIOException(new InterruptedIOException("interrupted while waiting for skepd"));
   }
 
   private static CallOptions attempt() {

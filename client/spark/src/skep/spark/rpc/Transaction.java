@@ -1,5 +1,6 @@
 package skep.spark.rpc;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
@@ -11,7 +12,10 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -54,6 +58,9 @@ public final class Transaction implements AutoCloseable {
   /** For short periodic work on the driver. */
   public static final ScheduledExecutorService TIMER = Executors.newScheduledThreadPool(4,
       new ThreadFactoryBuilder().setDaemon(true).setNameFormat("skep-timer-%d").build());
+  // Spark stops a stream by an interrupt. In the call that opens or ends a transaction, that would leave it open.
+  private static final Executor UNINTERRUPTED =
+      Executors.newCachedThreadPool(new ThreadFactoryBuilder().setDaemon(true).setNameFormat("skep-call-%d").build());
   private static final Logger LOG = LoggerFactory.getLogger(Transaction.class);
   private static final Set<Transaction> OPEN = ConcurrentHashMap.newKeySet();
 
@@ -67,26 +74,41 @@ public final class Transaction implements AutoCloseable {
   private final Future<?> heartbeats;
   private final AtomicInteger calls = new AtomicInteger();
 
-  private Transaction(Connection connection, boolean readOnly) {
+  private Transaction(Connection connection, boolean readOnly, OpenTransactionsResponse opened) {
     this.connection = connection;
     this.readOnly = readOnly;
-    OpenTransactionsResponse opened = connection.call(OpenTransactionsRequest.newBuilder()
-        .setType(readOnly ? TransactionType.TRANSACTION_TYPE_READ_ONLY : TransactionType.TRANSACTION_TYPE_DEFAULT)
-        .setUser(Utils.getCurrentUserName())
-        .setHost(Utils.localHostName())
-        .setAgent("spark " + SparkEnv.get().conf().get("spark.app.id", "")), OpenTransactionsResponse.parser());
     id = opened.getFirstTxnId();
     long period = (opened.getTxnTimeout().getSeconds() * 1000 + opened.getTxnTimeout().getNanos() / 1_000_000) / 4;
     heartbeats = TIMER.scheduleWithFixedDelay(this::beat, period, period, TimeUnit.MILLISECONDS);
     OPEN.add(this);
   }
 
+  private static Transaction open(Connection connection, boolean readOnly) {
+    OpenTransactionsRequest.Builder request = OpenTransactionsRequest.newBuilder()
+        .setType(readOnly ? TransactionType.TRANSACTION_TYPE_READ_ONLY : TransactionType.TRANSACTION_TYPE_DEFAULT)
+        .setUser(Utils.getCurrentUserName())
+        .setHost(Utils.localHostName())
+        .setAgent("spark " + SparkEnv.get().conf().get("spark.app.id", ""));
+    CompletableFuture<Transaction> opening = CompletableFuture.supplyAsync(
+        () -> new Transaction(connection, readOnly, connection.call(request, OpenTransactionsResponse.parser())),
+        UNINTERRUPTED);
+    try {
+      return opening.get();
+    } catch (InterruptedException e) {
+      opening.thenAcceptAsync(Transaction::close, UNINTERRUPTED);
+      throw Connection.interrupted();
+    } catch (ExecutionException e) {
+      Throwables.throwIfUnchecked(e.getCause());
+      throw new IllegalStateException(e.getCause());
+    }
+  }
+
   public static Transaction forReading(Connection connection) {
-    return new Transaction(connection, true);
+    return open(connection, true);
   }
 
   public static Transaction forWriting(Connection connection) {
-    return new Transaction(connection, false);
+    return open(connection, false);
   }
 
   /** Its snapshot includes the writes that it has waited for. */
@@ -109,8 +131,8 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  /** Returns whether the snapshot is stale. */
-  private boolean acquire(LockComponent lock) {
+  /** Waits for the lock, and returns whether the snapshot is stale. */
+  public boolean acquire(LockComponent lock) {
     Deadline giveUp = Deadline.after(connection.lockTimeoutSeconds(), TimeUnit.SECONDS);
     AcquireLocksResponse first =
         call(AcquireLocksRequest.newBuilder().setTxnId(id).addComponents(lock), AcquireLocksResponse.parser());
@@ -206,19 +228,17 @@ public final class Transaction implements AutoCloseable {
   /** Aborts what has not been committed. If the daemon is away, the transaction times out instead. */
   @Override
   public void close() {
-    if (!end()) {
-      return;
+    if (end()) {
+      CompletableFuture.runAsync(this::release, UNINTERRUPTED).join();
     }
-    boolean interrupted = Thread.interrupted();
+  }
+
+  private void release() {
     try {
       connection.call(readOnly ? CommitTransactionRequest.newBuilder().setTxnId(id)
           : AbortTransactionsRequest.newBuilder().addTxnIds(id), Empty.parser(), 1);
     } catch (RuntimeException e) {
       LOG.warn("Cannot end transaction {}: {}", id, e.getMessage());
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 
