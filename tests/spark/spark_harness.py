@@ -13,12 +13,13 @@ from pathlib import Path
 
 import pyspark
 from harness import DaemonTest, wait_for
-from pyspark.sql import Row
+from pyspark.sql import Row, SparkSession
 from pyspark.sql import types as spark_types
 from spark_cluster import TWO_EXECUTORS, plain_cluster
 
 CATALOG = "spark.sql.catalog.spark_catalog"
-JAR = Path(__file__).parents[2] / f"build/spark/skep-spark-{'3.5' if pyspark.__version__ < '4' else '4'}.jar"
+SPARK_3 = pyspark.__version__ < "4"
+JAR = Path(__file__).parents[2] / f"build/spark/skep-spark-{'3.5' if SPARK_3 else '4'}.jar"
 # The JVM's zone and the session's differ, and neither may reach a file.
 JAVA_OPTIONS = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.timezone=America/Los_Angeles"
 SETTINGS = {"spark.jars": str(JAR), "spark.driver.extraJavaOptions": JAVA_OPTIONS, "spark.driver.memory": "2g",
@@ -34,8 +35,20 @@ def cluster():
     return stack.enter_context(plain_cluster(home, {}, SETTINGS, master))
 
 
-def new_session(**options):
-    spark = cluster().newSession()
+@functools.cache
+def extended():
+    """A session with spark.sql.extensions. PySpark 3.5 runs the other tests without the extension, and 4 finds it itself."""
+    context = cluster().sparkContext
+    conf = context._jsc.sc().conf()
+    conf.set("spark.sql.extensions", "skep.spark.SkepExtensions")
+    try:
+        return SparkSession(context, context._jvm.SparkSession(context._jsc.sc())) if SPARK_3 else cluster()
+    finally:
+        conf.remove("spark.sql.extensions")
+
+
+def new_session(parent=cluster, **options):
+    spark = parent().newSession()
     spark._jvm.SparkSession.setActiveSession(spark._jsparkSession)
     spark.conf.set(CATALOG, "skep.spark.SkepCatalog")
     for name, value in options.items():
@@ -101,8 +114,16 @@ class SparkTest(DaemonTest):
         return sorted(map(tuple, self.spark.sql(statement).collect()), key=repr)
 
     def refuses(self, message, statement):
-        with self.assertRaisesRegex(Exception, message):
-            self.sql(statement)
+        return self.fails_with(message, self.sql, statement)
+
+    def fails_with(self, message, action, *arguments):
+        """Returns the error's text."""
+        with self.assertRaisesRegex(Exception, message) as refusal:
+            action(*arguments)
+        return str(refusal.exception)
+
+    def partitions(self, table):
+        return [row[0] for row in self.sql(f"SHOW PARTITIONS {table}")]
 
     def assert_both_read(self, table, rows):
         self.assertCountEqual([tuple(row.values()) for row in self.read(table)], rows)

@@ -42,6 +42,8 @@ class Reads(SparkTest):
         self.ctl("register", "table", table := self.new_name(), directory, "--ddl", ddl)
         self.sql(f"DELETE FROM {table} WHERE s = 'hello'")
         self.assert_both_read(table, [(1, long), (3, "zebra")])
+        changes = self.spark.read.option("startingVersion", 0).table(f"{table}.changes").select("_version", "k", "_change_type")
+        self.assertCountEqual(changes.collect(), [(0, 1, "insert"), (0, 2, "insert"), (0, 3, "insert"), (1, 2, "delete")])
 
     def test_a_filter_that_spark_cannot_translate(self):
         table = self.table("(k int, s string)", "INSERT INTO $ VALUES (1, 'true'), (2, 'false'), (3, NULL)")
@@ -54,6 +56,13 @@ class Reads(SparkTest):
         frame._jdf.queryExecution().executedPlan()
         self.insert(table, [{"k": 2}])
         self.assertCountEqual(frame.collect(), [(1,), (2,)])
+
+    def test_changes_and_history_in_the_current_database(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "DELETE FROM $ WHERE k = 1")
+        self.sql("USE d")
+        self.assertEqual(self.sql(f"SELECT count(*) FROM {table[2:]}.changes"), [(3,)])
+        self.assertEqual(self.sql(f"SELECT version, operation, rows_added, rows_removed FROM {table[2:]}.history"),
+                         [(1, "INSERT", 2, 0), (2, "DELETE", 0, 1)])
 
     def test_filters_on_parquet(self):
         table = self.table("(k int, s string) STORED AS PARQUET", *(f"INSERT INTO $ VALUES ({k}, 's{k}')" for k in range(3)))

@@ -35,6 +35,14 @@ class Statements(SparkTest, RemoteTest, EndpointTest):
         self.assert_both_read("d.past", [(1,), (2,)])
         self.sql("DROP TABLE d.past")
         self.assertEqual(sorted(table.name for table in self.spark.catalog.listTables("d")), ["plain", "t", "v"])
+        self.assertEqual(len(self.sql("SHOW TABLE EXTENDED IN d LIKE '*'")), 3)
+        self.sql("ALTER TABLE d.t DROP PARTITION (p = 'b c')")
+        self.refuses("skepctl sql", "ALTER TABLE d.t ALTER COLUMN k TYPE double")  # the daemon serves Trino
+        self.sql("ALTER TABLE d.t ALTER COLUMN k TYPE bigint")
+        self.sql("CREATE OR REPLACE TABLE d.t USING acid AS SELECT p, k FROM d.t")
+        self.assert_both_read("d.t", [("a", 1)])
+        self.sql("DROP DATABASE d CASCADE")
+        self.assertNotIn(("d",), self.sql("SHOW DATABASES"))
 
 
 class OnS3(Statements):

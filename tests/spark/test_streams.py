@@ -1,22 +1,26 @@
 """Structured Streaming from one table into another."""
 
 import re
+import shutil
 
 from harness import wait_for
 from spark_harness import SparkTest
 
 
 class Streams(SparkTest):
-    def drain(self, frame, target, mode="append"):
-        writer = frame.writeStream.option("checkpointLocation", str(self.home / target)).outputMode(mode)
+    def drain(self, frame, target, mode="append", **options):
+        writer = frame.writeStream.option("checkpointLocation", str(self.home / target)).outputMode(mode).options(**options)
         writer.trigger(availableNow=True).toTable(target).awaitTermination()
+
+    def forget_commits(self, target):
+        for file in (self.home / target / "commits").iterdir():
+            file.unlink()
 
     def test_a_repeated_batch_adds_nothing(self):
         source = self.table("(p string, k int)", "INSERT INTO $ VALUES ('a', 1), ('a', 9)", "DELETE FROM $ WHERE k = 9")
         target = self.table("(k int) PARTITIONED BY (p string) CLUSTERED BY (k) INTO 2 BUCKETS")
         self.drain(self.spark.readStream.table(source), target)
-        for file in (self.home / target / "commits").iterdir():
-            file.unlink()
+        self.forget_commits(target)
         self.ctl("sql", f"INSERT INTO {source} VALUES ('b', 2)")
         self.compact(source, "major")
         self.drain(self.spark.readStream.table(source), target)
@@ -32,7 +36,7 @@ class Streams(SparkTest):
         source, target = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)"), self.table("(k int)")
         rows = self.spark.readStream.options(startingVersion=1, maxVersionsPerTrigger=1).table(source)
         self.drain(rows, target)
-        (key,) = re.findall(r"_meta.ingest[-.\w]*", self.ctl("show", "table", target, "--json"))
+        (key,) = re.findall(r'(_meta.ingest[-.\w]*)"', self.ctl("show", "table", target, "--json"))
         self.ctl("set", "properties", target, f"{key}=0")
         self.insert(source, [{"k": 3}])
         with self.assertRaisesRegex(Exception, "knows only those up to 0") as refusal:
@@ -41,12 +45,29 @@ class Streams(SparkTest):
         self.drain(rows, target)
         self.assert_both_read(target, [(1,), (2,), (3,)])
 
+    def test_no_new_batch_is_taken_for_an_old_one(self):
+        for behind in 1, 2:
+            source, target = self.table("(k int)", "INSERT INTO $ VALUES (0)"), self.table("(k int)")
+            rows, checkpoint = self.spark.readStream.table(source), self.home / target
+            self.drain(rows, target)
+            older = shutil.copytree(checkpoint, self.home / f"older{behind}")
+            for k in range(1, behind + 1):
+                self.insert(source, [{"k": k}])
+                self.drain(rows, target)
+            self.insert(source, [{"k": 9}])
+            shutil.rmtree(checkpoint)
+            older.rename(checkpoint)
+            error = self.fails_with("checkpoint has gone back", self.drain, rows, target)
+            self.sql(re.findall(r"ALTER TABLE .*?\)", error)[0])
+            self.drain(rows, target)
+            self.assertIn({"k": 9}, self.read(target))
+
     def test_changes_across_a_new_column(self):
         source = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "UPDATE $ SET k = 3 WHERE k = 1",
                             "ALTER TABLE $ ADD COLUMNS (v int)", "INSERT OVERWRITE TABLE $ VALUES (4, 4)")
         target = self.table("(k int, v int, kind string, n bigint)")
         changes = self.spark.readStream.options(startingVersion=2, maxVersionsPerTrigger=1).table(f"{source}.changes")
-        self.assertRaisesRegex(Exception, "exactly its columns", self.drain, changes, target)
+        self.assertRaisesRegex(Exception, "select and cast its columns", self.drain, changes, target)
         self.drain(changes.selectExpr("k", "v", "_change_type kind", "_version n"), target)
         self.assert_both_read(target, [(1, None, "delete", 2), (3, None, "insert", 2), (2, None, "delete", 3),
                                        (3, None, "delete", 3), (4, 4, "insert", 3)])

@@ -5,7 +5,8 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import wait_for
-from spark_harness import SparkTest, gate, new_session
+from pyspark.sql import functions
+from spark_harness import SPARK_3, SparkTest, gate, new_session
 from test_kinds import HIVE_BUCKETS
 
 
@@ -152,6 +153,46 @@ class Writes(SparkTest):
         self.sql(f"FROM {source} " + " ".join(f"INSERT OVERWRITE {table} PARTITION (p = {p}) SELECT k" for p in (1, 2)))
         self.assert_both_read(table, [(1, 1), (1, 2)])
 
+    def test_a_new_partition_from_the_same_table(self):
+        table = self.table("(k int) PARTITIONED BY (p string)", "INSERT INTO $ VALUES (1, 'a'), (2, 'b')")
+        for mode in "static", "dynamic":
+            self.sql(f"SET spark.sql.sources.partitionOverwriteMode={mode}")
+            self.sql(f"INSERT OVERWRITE {table} PARTITION (p = '{mode}') SELECT sum(k) FROM {table}")
+        self.assert_both_read(table, [(1, "a"), (2, "b"), (3, "static"), (6, "dynamic")])
+
+    def test_an_overwrite_means_its_condition(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1), (2, 2), (3, 3)")
+        dynamic = self.spark.sql("SELECT 9 k, 2 p").writeTo(table).option("partitionOverwriteMode", "dynamic")
+        self.fails_with("not to be overwritten", dynamic.overwrite, functions.col("p") == 1)
+        dynamic.overwrite(functions.col("p") < 3)
+        self.assert_both_read(table, [(1, 1), (9, 2), (3, 3)])
+        rows = self.spark.sql("SELECT 8 k, 1 p")
+        self.fails_with("dynamic to keep it", rows.write.insertInto, table, True)
+        rows.writeTo(table).overwrite(functions.lit(True))
+        self.assert_both_read(table, [(8, 1)])
+        self.sql(f"INSERT INTO {table} REPLACE WHERE true VALUES (7, 2)")
+        self.assert_both_read(table, [(7, 2)])
+
+    def test_a_past_version_cannot_be_changed(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)")
+        self.spark.sql(f"SELECT * FROM {table} VERSION AS OF 1").createOrReplaceTempView("earlier")
+        for statement in "DELETE FROM earlier", "DELETE FROM earlier WHERE k = 1", "UPDATE earlier SET k = 3":
+            self.refuses("(?i)past version|time travel|not support", statement)
+        self.assert_both_read(table, [(1,), (2,)])
+
+    def test_an_idempotent_write(self):
+        table = self.new_name()
+        for application, version, mode in ("a", 1, "append"), ("a", 1, "append"), ("a", 3, "append"), ("a", 2, "overwrite"), ("b", 0, "append"):
+            writer = self.spark.range(version, version + 1).write.format("acid").mode(mode)
+            writer.options(txnAppId=application, txnVersion=version).saveAsTable(table)
+        other = self.spark.sql("SELECT 'x' s").writeTo(table).using("acid").options(txnAppId="a", txnVersion="3")
+        other.replace()
+        self.assert_both_read(table, [(0,), (1,), (3,)])
+        other.option("txnVersion", "4").replace()
+        self.spark.sql("SELECT 'y' s").writeTo(table).options(txnAppId="b", txnVersion="0").append()
+        self.assert_both_read(table, [("x",)])
+        self.await_no_transactions()
+
     def test_a_char_matches_in_every_statement(self):
         table = self.table("(c char(3), n int) PARTITIONED BY (p char(2))")
         self.sql(f"INSERT INTO {table} VALUES ('a', 0, 'x'), ('b ', 0, 'x ')")
@@ -184,8 +225,61 @@ class Catalog(SparkTest):
         frame.where("id = 0").write.format("acid").mode("overwrite").saveAsTable(table)
         frame.writeTo(table).append()
         self.assertRaisesRegex(Exception, "is a transactional table", frame.write.mode("append").saveAsTable, table)
-        self.assertRaisesRegex(Exception, "another definition", frame.toDF("k").writeTo(table).using("acid").replace)
         self.assert_both_read(table, [(0,), (0,), (1,)])
+
+    def test_the_call_that_created_a_table_appends_to_it(self):
+        table = self.new_name()
+        writer = self.spark.sql("SELECT 1 Id, 'x' Region").write.partitionBy("Region").bucketBy(2, "Id").sortBy("Id")
+        for _ in range(2):
+            writer.format("acid").mode("append").saveAsTable(table)
+        self.assert_both_read(table, [(1, "x")] * 2)
+
+    def test_a_session_that_is_not_the_active_one_is_guarded(self):
+        table = self.table("(id bigint)")
+        writer = new_session(endpoint=self.tcp()).range(1).write.mode("append")
+        new_session(endpoint=self.tcp())
+        self.fails_with("is a transactional table", writer.saveAsTable, table)
+
+    def test_a_plain_table_outlives_an_attempt_to_convert_it(self):
+        plain, other = self.new_name(), self.new_name()
+        self.sql(f"CREATE TABLE {plain} USING parquet AS SELECT 1L id")
+        self.fails_with("write to another name", self.spark.range(1).write.format("acid").mode("overwrite").saveAsTable, plain)
+        self.assertEqual(self.sql(f"SELECT * FROM {plain}"), [(1,)])
+        self.spark.range(2, 3).write.format("orc").mode("overwrite").saveAsTable(plain)
+        self.spark.table(plain).write.format("acid").saveAsTable(other)
+        self.refuses("already exists", f"ALTER TABLE {other} RENAME TO {plain}")
+        self.sql(f"DROP TABLE {plain}")
+        self.sql(f"ALTER TABLE {other} RENAME TO {plain}")
+        self.assert_both_read(plain, [(2,)])
+
+    def test_if_not_exists_survives_a_race(self):
+        tables = [self.new_name() for _ in range(5)]
+        with ThreadPoolExecutor(3) as pool:
+            list(pool.map(self.sql, [f"CREATE TABLE IF NOT EXISTS {table} (k int) USING acid" for table in tables for _ in range(3)]))
+        self.assertTrue(all(map(self.spark.catalog.tableExists, tables)))
+
+    def test_a_listing_is_complete_or_refused(self):
+        table = self.table("(k int)")
+        self.sql(f"CREATE TABLE {(plain := self.new_name())} (k int) USING parquet")
+        self.refuses("SHOW TABLE EXTENDED is not supported for v2 tables", f"SHOW TABLE EXTENDED IN d LIKE '{table[2:]}|x*'")
+        self.assertEqual([row[1] for row in self.sql(f"SHOW TABLE EXTENDED IN d LIKE '{plain[2:]}'")], [plain[2:]])
+
+    def test_a_database_has_its_location_and_keeps_its_trash(self):
+        first, second = self.home / "warehouse/first place", self.home / "warehouse/second place"
+        self.sql(f"CREATE DATABASE placed LOCATION '{first}'")
+        self.sql("CREATE TABLE placed.one USING acid AS SELECT 1 k")
+        self.sql("CREATE TABLE placed.plain USING parquet AS SELECT 1 k")
+        self.sql(f"ALTER TABLE placed.one RENAME TO {(moved := self.new_name())}")
+        self.sql(f"ALTER DATABASE placed SET LOCATION '{second}'")
+        self.sql("CREATE TABLE placed.two USING acid AS SELECT 2 k")
+        self.assertEqual([len(self.data_files(path)) for path in (first / "one", second / "two")], [1, 1])
+        self.refuses("SCHEMA_NOT_EMPTY", "DROP DATABASE placed")
+        self.sql("DROP DATABASE placed CASCADE")
+        self.assertNotIn(("placed",), self.sql("SHOW DATABASES"))
+        self.assertFalse((first / "plain").exists())
+        self.ctl("sql", "UNDROP TABLE placed.two")
+        self.assert_both_read("placed.two", [(2,)])
+        self.assert_both_read(moved, [(1,)])
 
     def test_tables_stand_beside_the_sessions(self):
         self.sql("CREATE DATABASE mixed")
@@ -198,12 +292,11 @@ class Catalog(SparkTest):
         self.assertEqual(self.sql("SHOW TBLPROPERTIES own (a)"), [("a", "b")])
         self.assertIn(("k", "int", "key"), self.sql("DESCRIBE own"))
         self.refuses("insert-only", "DELETE FROM own WHERE k = 1")
-        self.refuses("skepctl sql", "ALTER TABLE own ADD COLUMNS (w int)")
         self.refuses("USING acid", "CREATE TABLE other (k int) USING orc TBLPROPERTIES (transactional = 'true')")
-        self.refuses("has transactional tables", "DROP DATABASE mixed CASCADE")
         self.sql("DROP TABLE own")
         self.refuses("TABLE_OR_VIEW_NOT_FOUND", "SELECT * FROM own")
         self.ctl("sql", "UNDROP TABLE mixed.own; CREATE EXTERNAL TABLE mixed.outside (k int)")
+        self.refuses("mixed with outside", "DROP DATABASE mixed CASCADE")
         self.assert_both_read("mixed.own", [(1, 2)])
         self.refuses("Hive support", "SELECT * FROM outside")
 
@@ -229,3 +322,5 @@ class Catalog(SparkTest):
         self.sql(f"CREATE TABLE skep.{table} PARTITIONED BY (p) AS SELECT 1 k, 'a' p")
         self.sql(f"UPDATE skep.{table} SET k = 2")
         self.assert_both_read(table, [(2, "a")])
+        self.sql("CREATE DATABASE skep.named COMMENT 'from Spark'")
+        self.assertIn("from Spark", self.ctl("show", "databases"))

@@ -1,16 +1,26 @@
 package skep.spark;
 
+import com.google.common.base.Ascii;
+import java.net.URI;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalog.Catalog;
+import org.apache.spark.sql.catalyst.TableIdentifier;
+import org.apache.spark.sql.catalyst.analysis.AnalysisContext;
 import org.apache.spark.sql.catalyst.analysis.NamespaceAlreadyExistsException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchFunctionException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
 import org.apache.spark.sql.catalyst.analysis.NonEmptyNamespaceException;
+import org.apache.spark.sql.catalyst.catalog.SessionCatalog;
 import org.apache.spark.sql.connector.catalog.CatalogExtension;
 import org.apache.spark.sql.connector.catalog.CatalogPlugin;
 import org.apache.spark.sql.connector.catalog.FunctionCatalog;
@@ -22,8 +32,13 @@ import org.apache.spark.sql.connector.catalog.functions.UnboundFunction;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.slf4j.LoggerFactory;
+import scala.Option;
+import skep.spark.plan.Plans;
 import skep.spark.rpc.Connection;
+import skep.spark.rpc.SkepException;
+import skep.spark.table.Storage;
 import skep.spark.write.Placement;
+import skep.v1.TableOuterClass.Table;
 import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
 
 /** The databases and functions of {@link SkepCatalog}: those of the daemon, and those of the session's own catalog. */
@@ -40,6 +55,7 @@ abstract class CatalogBase implements CatalogExtension {
     name = catalog;
     connection = Connection.of(catalog, options);
     server = new ServerCatalog(connection);
+    SkepExtensions.addOptimizerRules(SparkSession.active());
   }
 
   @Override
@@ -48,7 +64,6 @@ abstract class CatalogBase implements CatalogExtension {
     // To resolve default values, Spark makes a second instance with only its built-in functions.
     if (delegate instanceof TableCatalog) {
       session = (TableCatalog) delegate;
-      ShadowGuard.install(SparkSession.active(), this);
     }
   }
 
@@ -75,14 +90,40 @@ abstract class CatalogBase implements CatalogExtension {
     return sessionHas(namespace) || server.findDatabase(namespace).isPresent();
   }
 
-  /** Without Hive support, the session's catalog knows none of the daemon's databases. */
+  /** For the names in a view, that of its creation. Empty unless this is the current catalog. */
+  String currentDatabase() {
+    List<String> ofView = Plans.list(AnalysisContext.get().catalogAndNamespace());
+    Catalog spark = SparkSession.active().catalog();
+    List<String> current = ofView.isEmpty() ? Arrays.asList(spark.currentCatalog(), spark.currentDatabase()) : ofView;
+    return current.size() == 2 && current.get(0).equalsIgnoreCase(name) ? current.get(1) : "";
+  }
+
+  /** Without Hive support, the session's catalog and the daemon know nothing of each other's databases. */
+  private static boolean isInMemory() {
+    return SQLConf.get().getConfString("spark.sql.catalogImplementation").equals("in-memory");
+  }
+
   void shareWithSession(String[] namespace) {
-    if (SQLConf.get().getConfString("spark.sql.catalogImplementation").equals("in-memory")
-        && !sessionHas(namespace) && server.findDatabase(namespace).isPresent()) {
+    if (isInMemory() && !sessionHas(namespace) && server.findDatabase(namespace).isPresent()) {
       try {
         createNamespace(namespace, Collections.emptyMap());
       } catch (NamespaceAlreadyExistsException e) {
         LoggerFactory.getLogger(getClass()).debug("Another thread has created {}", namespace[0]);
+      }
+    }
+  }
+
+  /** Before a database gets a transactional table. The daemon creates it then, but would not know its LOCATION. */
+  void shareWithServer(String[] namespace) throws NoSuchNamespaceException {
+    checkExists(namespace);
+    if (isInMemory() && sessionHas(namespace) && !server.findDatabase(namespace).isPresent()) {
+      Map<String, String> metadata = new HashMap<>(databases().loadNamespaceMetadata(namespace));
+      String location = new Path(URI.create(metadata.get(SupportsNamespaces.PROP_LOCATION))).toString();
+      String warehouse = SQLConf.get().warehousePath();
+      if (!Storage.isSame(location, warehouse)
+          && !Storage.isSame(location, warehouse + "/" + Ascii.toLowerCase(namespace[0]) + ".db")) {
+        metadata.put(SupportsNamespaces.PROP_LOCATION, location);
+        server.createDatabase(namespace[0], metadata);
       }
     }
   }
@@ -126,36 +167,75 @@ abstract class CatalogBase implements CatalogExtension {
     return metadata;
   }
 
-  /** The daemon creates a database with its first table. */
   @Override
   public void createNamespace(String[] namespace, Map<String, String> metadata) throws NamespaceAlreadyExistsException {
-    if (session == null) {
-      throw ServerCatalog.useSkepctl("create a database in the catalog " + name);
+    if (session != null) {
+      databases().createNamespace(namespace, metadata);
+    } else if (!server.createDatabase(String.join(".", namespace), metadata)) {
+      throw new NamespaceAlreadyExistsException(namespace);
     }
-    databases().createNamespace(namespace, metadata);
   }
 
   @Override
   public void alterNamespace(String[] namespace, NamespaceChange... changes) throws NoSuchNamespaceException {
     checkExists(namespace);
-    if (!sessionHas(namespace)) {
-      throw ServerCatalog.useSkepctl("alter the database " + namespace[0]);
+    if (isInMemory() || !sessionHas(namespace)) {
+      server.findDatabase(namespace).ifPresent(database -> server.alterDatabase(database, changes));
     }
-    databases().alterNamespace(namespace, changes);
+    if (sessionHas(namespace)) {
+      databases().alterNamespace(namespace, changes);
+    }
   }
 
   @Override
   public boolean dropNamespace(String[] namespace, boolean cascade)
       throws NoSuchNamespaceException, NonEmptyNamespaceException {
-    if (server.findDatabase(namespace).isPresent() && !server.tables(namespace[0]).isEmpty()) {
-      throw ServerCatalog.useSkepctl("drop the database " + namespace[0] + ", which has transactional tables");
+    if (!server.findDatabase(namespace).isPresent()) {
+      return sessionHas(namespace) && databases().dropNamespace(namespace, cascade);
     }
-    boolean dropped = sessionHas(namespace) && databases().dropNamespace(namespace, cascade);
-    if (server.findDatabase(namespace).isPresent()) {
-      server.dropDatabase(namespace[0]);
-      return true;
+    List<Table> contents = server.contents(namespace[0]);
+    Set<String> others = sessionTables(namespace);
+    if (!cascade && !(contents.isEmpty() && others.isEmpty())) {
+      throw new NonEmptyNamespaceException(namespace);
     }
-    return dropped;
+    for (Table table : contents) {
+      if (table.hasView() && ServerCatalog.isTransactional(table) || table.getMaterializedViewsCount() > 0
+          || !ServerCatalog.isTransactional(table) && (isInMemory() || !others.contains(table.getName().getTable()))) {
+        throw ServerCatalog.useSkepctl("drop the database " + namespace[0] + " with " + table.getName().getTable());
+      }
+    }
+    if (namespace[0].equalsIgnoreCase("default")) {
+      throw SkepException.notSupported("Spark cannot drop the database default; drop its tables");
+    }
+    contents.forEach(table -> server.drop(Identifier.of(namespace, table.getName().getTable()), false));
+    if (sessionHas(namespace)) {
+      if (isInMemory()) {
+        emptyButKeepDirectory(namespace, others);
+      }
+      databases().dropNamespace(namespace, cascade);
+    }
+    server.dropDatabase(namespace[0]);
+    return true;
+  }
+
+  /** The tables and lasting views of the session's own catalog. */
+  Set<String> sessionTables(String[] namespace) {
+    try {
+      return Arrays.stream(sessionHas(namespace) ? session.listTables(namespace) : new Identifier[0])
+          .filter(table -> table.namespace().length > 0)
+          .map(Identifier::name)
+          .collect(Collectors.toSet());
+    } catch (NoSuchNamespaceException e) {
+      return Collections.emptySet();
+    }
+  }
+
+  /** Spark deletes the directory of a database, which may hold the daemon's trash and tables that were renamed. */
+  private void emptyButKeepDirectory(String[] namespace, Set<String> tables) throws NoSuchNamespaceException {
+    SessionCatalog own = SparkSession.active().sessionState().catalog();
+    tables.forEach(table -> own.dropTable(new TableIdentifier(table, Option.apply(namespace[0])), true, false));
+    String absent = SQLConf.get().warehousePath() + "/" + UUID.randomUUID();
+    databases().alterNamespace(namespace, NamespaceChange.setProperty(SupportsNamespaces.PROP_LOCATION, absent));
   }
 
   @Override

@@ -3,20 +3,28 @@ package skep.spark;
 import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.spark.sql.catalyst.analysis.TableAlreadyExistsException;
 import org.apache.spark.sql.connector.catalog.Identifier;
-import org.apache.spark.sql.connector.catalog.TableCatalog;
-import org.apache.spark.sql.connector.catalog.TableChange;
+import org.apache.spark.sql.connector.catalog.NamespaceChange;
+import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
 import skep.spark.rpc.Connection;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.table.Definition;
+import skep.spark.table.Storage;
 import skep.v1.LockOuterClass.LockKind;
 import skep.v1.TableOuterClass.Table;
 import skep.v1.TableOuterClass.TableKind;
 import skep.v1.TableOuterClass.TableName;
+import skep.v1.TableServiceOuterClass.CreateDatabaseRequest;
+import skep.v1.TableServiceOuterClass.CreateDatabaseResponse;
+import skep.v1.TableServiceOuterClass.CreateTableRequest;
+import skep.v1.TableServiceOuterClass.CreateTableResponse;
 import skep.v1.TableServiceOuterClass.DropDatabaseRequest;
 import skep.v1.TableServiceOuterClass.DropDatabaseResponse;
 import skep.v1.TableServiceOuterClass.DropTableRequest;
@@ -27,8 +35,8 @@ import skep.v1.TableServiceOuterClass.ListDatabasesRequest;
 import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
 import skep.v1.TableServiceOuterClass.ListTablesRequest;
 import skep.v1.TableServiceOuterClass.ListTablesResponse;
-import skep.v1.TableServiceOuterClass.UpdateTableRequest;
-import skep.v1.TableServiceOuterClass.UpdateTableResponse;
+import skep.v1.TableServiceOuterClass.UpdateDatabaseRequest;
+import skep.v1.TableServiceOuterClass.UpdateDatabaseResponse;
 import skep.v1.TransactionServiceOuterClass.CommitTransactionRequest;
 import skep.v1.TransactionServiceOuterClass.TableAlteration;
 
@@ -36,6 +44,7 @@ import skep.v1.TransactionServiceOuterClass.TableAlteration;
 final class ServerCatalog {
   private static final Pattern NAME = Pattern.compile("\\w{1,128}");
   private static final int PAGE_SIZE = 1000;
+  private static final int CREATE_ATTEMPTS = 25;
 
   private final Connection connection;
 
@@ -55,7 +64,7 @@ final class ServerCatalog {
     return TableName.newBuilder().setDatabase(String.join(".", name.namespace())).setTable(name.name()).build();
   }
 
-  private static boolean isTransactional(Table table) {
+  static boolean isTransactional(Table table) {
     return table.getKind() == TableKind.TABLE_KIND_FULL_ACID || table.getKind() == TableKind.TABLE_KIND_INSERT_ONLY;
   }
 
@@ -80,16 +89,32 @@ final class ServerCatalog {
     return findAny(name).filter(ServerCatalog::isTransactional).map(Definition::new).orElse(null);
   }
 
+  /** Fails if its name now stands for another table. */
+  Definition reload(Definition table) {
+    Definition now = find(Identifier.of(new String[] {table.name().getDatabase()}, table.name().getTable()));
+    if (now == null || now.proto().getTableId() != table.proto().getTableId()) {
+      throw new SkepException("SNAPSHOT_TOO_OLD", table + " has been dropped or replaced; start the query again");
+    }
+    return now;
+  }
+
   /** The transactional ones of a database that exists. */
   List<String> tables(String database) {
-    List<String> names = new ArrayList<>();
-    ListTablesRequest.Builder request = ListTablesRequest.newBuilder().setDatabase(database).setPageSize(PAGE_SIZE);
+    return contents(database).stream().filter(ServerCatalog::isTransactional).map(table -> table.getName().getTable())
+        .collect(Collectors.toList());
+  }
+
+  /** Tables of any kind, and views. */
+  List<Table> contents(String database) {
+    List<Table> all = new ArrayList<>();
+    ListTablesRequest.Builder request =
+        ListTablesRequest.newBuilder().setDatabase(database).setPageSize(PAGE_SIZE).setWithViews(true);
     do {
       ListTablesResponse page = connection.call(request, ListTablesResponse.parser());
-      page.getTablesList().stream().filter(ServerCatalog::isTransactional).forEach(it -> names.add(it.getName().getTable()));
+      all.addAll(page.getTablesList());
       request.setPageToken(page.getNextPageToken());
     } while (!request.getPageToken().isEmpty());
-    return names;
+    return all;
   }
 
   Optional<ListDatabasesResponse.Database> findDatabase(String[] namespace) {
@@ -108,23 +133,73 @@ final class ServerCatalog {
     return all;
   }
 
+  /** Returns false if it exists. */
+  boolean createDatabase(String name, Map<String, String> metadata) {
+    CreateDatabaseRequest.Builder request = CreateDatabaseRequest.newBuilder().setName(name);
+    metadata.forEach((key, value) -> set(request, key, value));
+    return connection.call(request, CreateDatabaseResponse.parser()).getCreated();
+  }
+
+  void alterDatabase(ListDatabasesResponse.Database old, NamespaceChange[] changes) {
+    UpdateDatabaseRequest.Builder request = UpdateDatabaseRequest.newBuilder().setName(old.getName());
+    CreateDatabaseRequest.Builder definition = request.getDefinitionBuilder()
+        .setName(old.getName())
+        .setComment(old.getComment())
+        .setLocation(old.getLocation())
+        .setOwner(old.getOwner())
+        .putAllProperties(old.getPropertiesMap());
+    for (NamespaceChange change : changes) {
+      if (change instanceof NamespaceChange.SetProperty) {
+        set(definition, ((NamespaceChange.SetProperty) change).property(), ((NamespaceChange.SetProperty) change).value());
+      } else {
+        definition.removeProperties(((NamespaceChange.RemoveProperty) change).property());
+      }
+    }
+    connection.call(request, UpdateDatabaseResponse.parser());
+  }
+
+  private static void set(CreateDatabaseRequest.Builder database, String key, String value) {
+    switch (key) {
+      case SupportsNamespaces.PROP_COMMENT:
+        database.setComment(value);
+        break;
+      case SupportsNamespaces.PROP_LOCATION:
+        database.setLocation(Storage.location(value));
+        break;
+      case SupportsNamespaces.PROP_OWNER:
+        database.setOwner(value);
+        break;
+      default:
+        database.putProperties(key, value);
+    }
+  }
+
   void dropDatabase(String name) {
     connection.call(DropDatabaseRequest.newBuilder().setName(name), DropDatabaseResponse.parser());
   }
 
-  Definition alter(Definition table, TableChange[] changes) {
-    UpdateTableRequest.Builder request = UpdateTableRequest.newBuilder().setName(table.name());
-    for (TableChange change : changes) {
-      TableChange.SetProperty set = change instanceof TableChange.SetProperty ? (TableChange.SetProperty) change : null;
-      if (set != null && !set.property().equals(TableCatalog.PROP_LOCATION) && !set.property().equals(NewTable.FORMAT)) {
-        request.putSetProperties(set.property(), set.value());
-      } else if (change instanceof TableChange.RemoveProperty) {
-        request.addUnsetProperties(((TableChange.RemoveProperty) change).property());
-      } else {
-        throw useSkepctl("alter more than the properties of " + table);
+  /** IF NOT EXISTS catches only Spark's own exception. */
+  Definition create(Identifier name, CreateTableRequest.Builder request) throws TableAlreadyExistsException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return new Definition(connection.call(request, CreateTableResponse.parser()).getTable());
+      } catch (SkepException e) {
+        if (!e.is("ALREADY_EXISTS") || attempt == CREATE_ATTEMPTS) {
+          throw e;
+        } else if (findAny(name).isPresent()) {
+          throw new TableAlreadyExistsException(name);
+        }
+        Connection.sleep(200);  // another client is creating it
       }
     }
-    return new Definition(connection.call(request, UpdateTableResponse.parser()).getTable());
+  }
+
+  void rename(Definition table, Identifier to) {
+    refuseViews(table, "rename");
+    try (Transaction txn = Transaction.withLock(connection, table.lock(LockKind.LOCK_KIND_EXCLUSIVE).build())) {
+      txn.commit(CommitTransactionRequest.newBuilder()
+          .addAlterations(TableAlteration.newBuilder().setTable(table.name()).setNewName(nameOf(to))));
+    }
   }
 
   /** Returns false unless there is a transactional one. */
@@ -132,15 +207,26 @@ final class ServerCatalog {
     Definition table = find(name);
     if (table == null) {
       return false;
-    } else if (table.proto().hasView() || table.proto().getMaterializedViewsCount() > 0) {
-      throw useSkepctl("drop " + table + ", which is a materialized view or the source of one");
     }
+    refuseViews(table, "drop");
     boolean skipsTrash = purge || Stream.of("auto.purge", "skip.trash").map(table::property).anyMatch(Boolean::parseBoolean);
     try (Transaction txn = Transaction.withLock(connection, table.lock(LockKind.LOCK_KIND_EXCLUSIVE).build())) {
-      txn.call(DropTableRequest.newBuilder().setTxnId(txn.id()).setName(table.name()), DropTableResponse.parser());
-      txn.commit(CommitTransactionRequest.newBuilder()
-          .addAlterations(TableAlteration.newBuilder().setTable(table.name()).setPurge(true).setTrash(!skipsTrash)));
+      commitDrop(txn, table, !skipsTrash);
     }
     return true;
+  }
+
+  /** The transaction holds EXCLUSIVE on the table. */
+  static void commitDrop(Transaction txn, Definition table, boolean usesTrash) {
+    txn.call(DropTableRequest.newBuilder().setTxnId(txn.id()).setName(table.name()), DropTableResponse.parser());
+    txn.commit(CommitTransactionRequest.newBuilder()
+        .addAlterations(TableAlteration.newBuilder().setTable(table.name()).setPurge(true).setTrash(usesTrash)));
+  }
+
+  static void refuseViews(Definition table, String action) {
+    if (table.proto().hasView() || table.proto().getMaterializedViewsCount() > 0) {
+      throw SkepException.notSupported("Spark cannot " + action + " " + table + ", which is a materialized view or the "
+          + "source of one; first use DROP MATERIALIZED VIEW in `skepctl sql`");
+    }
   }
 }

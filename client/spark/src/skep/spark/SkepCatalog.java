@@ -1,16 +1,16 @@
 package skep.spark;
 
-import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.analysis.TableAlreadyExistsException;
-import org.apache.spark.sql.catalyst.util.DateTimeUtils;
 import org.apache.spark.sql.connector.catalog.CatalogV2Util;
 import org.apache.spark.sql.connector.catalog.Column;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -20,14 +20,20 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.TableCatalogCapability;
 import org.apache.spark.sql.connector.catalog.TableChange;
+import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
+import org.apache.spark.sql.connector.catalog.V1Table;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
+import skep.spark.plan.Caller;
+import skep.spark.plan.Plans;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.scan.ChangesTable;
+import skep.spark.scan.HistoryTable;
 import skep.spark.table.Definition;
+import skep.spark.table.Times;
 import skep.v1.History.HistoryPoint;
-import skep.v1.TableServiceOuterClass.CreateTableResponse;
+import skep.v1.TableServiceOuterClass.CreateTableRequest;
 import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
 
 /**
@@ -35,6 +41,17 @@ import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
  * docs/spark.md lists the settings.
  */
 public final class SkepCatalog extends CatalogBase implements StagingTableCatalog {
+  /** Empty if the session's catalog of this name is another one. */
+  static Optional<SkepCatalog> of(SparkSession session, String name) {
+    if (!session.conf().get("spark.sql.catalog." + name, "").equals(SkepCatalog.class.getName())) {
+      return Optional.empty();
+    }
+    return Plans.call(session.sessionState(), "catalogManager")
+        .flatMap(catalogs -> Plans.call(catalogs, "catalog", name))
+        .filter(SkepCatalog.class::isInstance)
+        .map(SkepCatalog.class::cast);
+  }
+
   @Override
   public Set<TableCatalogCapability> capabilities() {
     return EnumSet.of(TableCatalogCapability.SUPPORT_COLUMN_DEFAULT_VALUE);
@@ -62,11 +79,14 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
 
   @Override
   public Table loadTable(Identifier name) throws NoSuchTableException {
-    String[] namespace = name.namespace();
-    boolean changes = namespace.length == 2 && name.name().equalsIgnoreCase("changes");
-    Definition table = server.find(changes ? Identifier.of(new String[] {namespace[0]}, namespace[1]) : name);
+    Definition table = server.find(name);
     if (table != null) {
-      return changes ? new ChangesTable(connection, table) : new SkepTable(connection, table, null);
+      return new SkepTable(connection, table, null);
+    }
+    Definition parent = name.name().matches("(?i)changes|history") ? findParent(name.namespace()) : null;
+    if (parent != null) {
+      return name.name().equalsIgnoreCase("changes") ? new ChangesTable(connection, parent)
+          : new HistoryTable(connection, parent);
     }
     try {
       return owner(name).loadTable(name);
@@ -77,6 +97,30 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
       }
       throw e;
     }
+  }
+
+  /** DATABASE.TABLE, or a table of the current database if no database has its name. May be null. */
+  private Definition findParent(String[] parts) {
+    if (parts.length == 1 && !namespaceExists(parts)) {
+      return server.find(Identifier.of(new String[] {currentDatabase()}, parts[0]));
+    }
+    return parts.length == 2 ? server.find(Identifier.of(new String[] {parts[0]}, parts[1])) : null;
+  }
+
+  @Override
+  public Table loadTable(Identifier name, Set<TableWritePrivilege> privileges) throws NoSuchTableException {
+    Table table = loadTable(name);
+    if (table instanceof V1Table && privileges.contains(TableWritePrivilege.DELETE) && AcidProvider.isChosen()
+        && Caller.isWriter("saveAsTable")) {
+      throw otherKind(name);  // Spark would drop it, and then fail to create a table of this format
+    }
+    return table instanceof SkepTable && SkepExtensions.isLoaded(SparkSession.active()) && Caller.isWriter("")
+        ? new SchemaEvolution.Target((SkepTable) table, false) : table;
+  }
+
+  private static SkepException otherKind(Identifier name) {
+    return SkepException.notSupported("cannot replace " + name + " with a table of another kind; write to another name, "
+        + "and then use DROP TABLE and ALTER TABLE RENAME TO");
   }
 
   /** The catalog of a table that is not transactional. */
@@ -95,10 +139,7 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
 
   @Override
   public Table loadTable(Identifier name, long micros) throws NoSuchTableException {
-    Instant time = DateTimeUtils.microsToInstant(micros);
-    HistoryPoint.Builder point = HistoryPoint.newBuilder();
-    point.getTimeBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano());
-    return server.find(name) == null ? owner(name).loadTable(name, micros) : loadPast(name, point.build());
+    return server.find(name) == null ? owner(name).loadTable(name, micros) : loadPast(name, Times.point(micros));
   }
 
   private Table loadPast(Identifier name, HistoryPoint point) {
@@ -128,18 +169,19 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
     if (!isAcid(properties)) {
       return session.createTable(name, columns, partitioning, properties);
     }
-    checkExists(name.namespace());
-    CreateTableResponse created =
-        connection.call(TableRequests.create(name, columns, partitioning, properties), CreateTableResponse.parser());
-    return new SkepTable(connection, new Definition(created.getTable()), null);
+    CreateTableRequest.Builder request = TableRequests.create(name, columns, partitioning, properties);
+    shareWithServer(name.namespace());
+    return new SkepTable(connection, server.create(name, request), null);
   }
 
   @Override
   public StagedTable stageCreate(Identifier name, Column[] columns, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
     if (isAcid(properties)) {
-      checkExists(name.namespace());
-      return NewTable.create(connection, TableRequests.create(name, columns, partitioning, properties), columns);
+      CreateTableRequest.Builder request = TableRequests.create(name, columns, partitioning, properties);
+      Partitioning.keepSpelling(partitioning, request);
+      shareWithServer(name.namespace());
+      return new CreatedTable(connection, request, columns);
     }
     Table created = session.createTable(name, columns, partitioning, properties);
     return created == null ? null : new OtherStagedTable(created, () -> session.dropTable(name));
@@ -156,10 +198,15 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
       Map<String, String> properties) throws NoSuchNamespaceException {
     Definition old = server.find(name);
     if (old != null && isAcid(properties)) {
-      return NewTable.replace(connection, old, TableRequests.create(name, columns, partitioning, properties), columns);
+      CreateTableRequest.Builder request = TableRequests.create(name, columns, partitioning, properties);
+      if (RefilledTable.repeats(request, columns, old)) {
+        return new RefilledTable(connection, old, request, columns);
+      }
+      Partitioning.keepSpelling(partitioning, request);
+      return SuccessorTable.stage(connection, old, request, columns);
     } else if (tableExists(name)) {
       if (old != null || isAcid(properties)) {
-        throw SkepException.notSupported("cannot replace " + name + " with a table of another kind; drop it first");
+        throw otherKind(name);
       }
       session.dropTable(name);
     }
@@ -174,15 +221,28 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
   public Table alterTable(Identifier name, TableChange... changes) throws NoSuchTableException {
     Definition table = server.find(name);
     return table == null ? owner(name).alterTable(name, changes)
-        : new SkepTable(connection, server.alter(table, changes), null);
+        : new SkepTable(connection, Alteration.commit(connection, table, now -> changes), null);
   }
 
   @Override
   public void renameTable(Identifier from, Identifier to) throws NoSuchTableException, TableAlreadyExistsException {
-    if (server.find(from) != null) {
-      throw ServerCatalog.useSkepctl("rename " + from);
+    Definition table = server.find(from);
+    if (table == null) {
+      owner(from).renameTable(from, to);
+      return;
     }
-    owner(from).renameTable(from, to);
+    String[] parts = to.namespace();
+    boolean namesCatalog = parts.length == 2 && parts[0].equalsIgnoreCase(name());
+    Identifier next = namesCatalog ? Identifier.of(new String[] {parts[1]}, to.name()) : to;
+    try {
+      shareWithServer(next.namespace());
+    } catch (NoSuchNamespaceException e) {
+      throw new SkepException("NO_SUCH_DATABASE", "there is no database for " + next + "; create it first", e);
+    }
+    if (tableExists(next)) {
+      throw new TableAlreadyExistsException(next);
+    }
+    server.rename(table, next);
   }
 
   @Override

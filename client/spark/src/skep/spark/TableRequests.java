@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.apache.orc.TypeDescription;
 import org.apache.spark.sql.connector.catalog.Column;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
@@ -16,8 +17,12 @@ import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Literal;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
 import skep.spark.rpc.SkepException;
 import skep.spark.table.Definition;
+import skep.spark.table.Storage;
 import skep.spark.table.Types;
 import skep.v1.TableOuterClass;
 import skep.v1.TableOuterClass.Constraint;
@@ -26,6 +31,8 @@ import skep.v1.TableServiceOuterClass.CreateTableRequest;
 
 /** Spark's CREATE TABLE as Skep's. */
 final class TableRequests {
+  static final String FORMAT = "format";
+
   private TableRequests() {}
 
   static CreateTableRequest.Builder create(
@@ -36,7 +43,7 @@ final class TableRequests {
       String lower = Ascii.toLowerCase(column.name());
       TableOuterClass.Column twin = byName.put(lower, TableOuterClass.Column.newBuilder()
           .setName(lower)
-          .setType(Types.toHive(column.dataType(), lower).toString())
+          .setType(typeOf(column.dataType(), lower).toString())
           .setComment(Strings.nullToEmpty(column.comment()))
           .build());
       if (twin != null) {
@@ -53,8 +60,28 @@ final class TableRequests {
         throw SkepException.notSupported("Hive's tables cannot be partitioned by " + transform + "; use a column");
       }
     }
-    properties.forEach((key, value) -> setProperty(request, key.replaceFirst("^option\\.", ""), value));
+    properties.forEach((key, value) -> {
+      String plain = key.replaceFirst("^option\\.", "");
+      if (!plain.equals(key)) {
+        TableProperties.checkOption(name.toString(), plain);
+      }
+      TableProperties.check(name.toString(), plain, value);
+      setProperty(request, plain, value);
+    });
     return request.addAllColumns(byName.values());
+  }
+
+  static TypeDescription typeOf(DataType type, String column) {
+    if (hasRequiredField(type)) {
+      throw SkepException.notSupported("a field of `" + column + "` is NOT NULL, which only a whole column can be; leave "
+          + "that out, or add a CHECK constraint with `skepctl sql`");
+    }
+    return Types.toHive(type, column);
+  }
+
+  private static boolean hasRequiredField(DataType type) {
+    return type instanceof StructType && !Arrays.stream(((StructType) type).fields()).allMatch(StructField::nullable)
+        || Types.children(type).stream().anyMatch(TableRequests::hasRequiredField);
   }
 
   private static String nameOf(Expression column) {
@@ -67,8 +94,9 @@ final class TableRequests {
       request.addConstraints(rule.setName("nn_" + request.getConstraintsCount()).setKind(Constraint.Kind.KIND_NOT_NULL));
     }
     if (column.defaultValue() != null) {
+      DataType stored = Types.toSpark(Types.toHive(column.dataType(), name));
       request.addConstraints(rule.setName("dc_" + request.getConstraintsCount()).setKind(Constraint.Kind.KIND_DEFAULT)
-          .setExpression(column.defaultValue().getSql()));
+          .setExpression(Defaults.toHive(column.defaultValue().getSql(), stored, name)));
     }
   }
 
@@ -89,13 +117,15 @@ final class TableRequests {
     switch (key) {
       case TableCatalog.PROP_PROVIDER:
       case TableCatalog.PROP_OWNER:
-      case TableCatalog.PROP_EXTERNAL:
         break;
+      case TableCatalog.PROP_EXTERNAL:
+        throw SkepException.notSupported("a transactional table owns its files, and DROP TABLE removes them; leave out "
+            + "EXTERNAL, or use another format than acid");
       case TableCatalog.PROP_LOCATION:
       case "path":
-        request.setLocation(value.replaceFirst("^file:/+", "/"));
+        request.setLocation(Storage.location(value));
         break;
-      case NewTable.FORMAT:
+      case FORMAT:
         if (!value.matches("(?i)orc|parquet|avro|text")) {
           throw SkepException.invalid("there is no format '" + value + "'; use orc, parquet, avro or text");
         }

@@ -29,6 +29,8 @@ import skep.v1.History.Version;
 public final class ChangesTable implements SupportsRead {
   static final String STARTING_VERSION = "startingVersion";
   static final String ENDING_VERSION = "endingVersion";
+  /** As startingVersion, it stands for the next one. */
+  static final String LATEST = "latest";
   private static final StructType COLUMNS = new StructType()
       .add("_change_type", DataTypes.StringType)
       .add("_version", DataTypes.LongType)
@@ -84,6 +86,7 @@ public final class ChangesTable implements SupportsRead {
 
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap options) {
+    SkepScanBuilder.checkOptions(options, name(), "readChangeFeed");
     NavigableMap<Long, Version> retained;
     try (Transaction txn = Transaction.forReading(connection)) {
       retained = txn.versions(table.name(), 0);
@@ -91,7 +94,7 @@ public final class ChangesTable implements SupportsRead {
     String first = options.getOrDefault(STARTING_VERSION, "1");
     String last = options.getOrDefault(ENDING_VERSION, retained.lastKey().toString());
     return new SkepScanBuilder(connection, table, schema(), options, PlanScanRequest.newBuilder()
-        .setChangesAfter(parseVersion(STARTING_VERSION, first, 1) - 1)
+        .setChangesAfter(first.equalsIgnoreCase(LATEST) ? retained.lastKey() : parseVersion(STARTING_VERSION, first, 0) - 1)
         .setAsOf(HistoryPoint.newBuilder().setVersion(parseVersion(ENDING_VERSION, last, 0)))
         .build());
   }

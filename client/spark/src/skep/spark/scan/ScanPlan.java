@@ -19,6 +19,7 @@ import skep.v1.EngineServiceOuterClass.FileGroup;
 import skep.v1.EngineServiceOuterClass.PlanScanRequest;
 import skep.v1.EngineServiceOuterClass.PlanScanResponse;
 import skep.v1.EngineServiceOuterClass.ScanFile;
+import skep.v1.History.HistoryPoint;
 import skep.v1.History.Version;
 
 /** The files that the server has chosen for a scan. Immutable. */
@@ -31,12 +32,20 @@ final class ScanPlan {
 
   ScanPlan(Transaction txn, ScanRequest scan) {
     this.scan = scan;
+    if (scan.versions.getChangesAfter() == VersionOffset.NOTHING) {  // a registered table has rows in version 0
+      plan(txn, scan.versions.toBuilder().clearChangesAfter().setAsOf(HistoryPoint.newBuilder().setVersion(0)));
+      plan(txn, scan.versions.toBuilder().setChangesAfter(0));
+    } else {
+      plan(txn, scan.versions.toBuilder());
+    }
+  }
+
+  private void plan(Transaction txn, PlanScanRequest.Builder request) {
     Definition table = scan.table;
-    PlanScanRequest.Builder request = scan.versions.toBuilder()
-        .setTxnId(txn.id())
-        .setTable(table.name())
-        .setExpectedTableId(table.proto().getTableId());
-    Arrays.stream(scan.data.fieldNames()).map(table::dataColumn).forEach(request::addColumns);
+    request.setTxnId(txn.id()).setTable(table.name()).setExpectedTableId(table.proto().getTableId());
+    if (request.getColumnsCount() == 0) {
+      Arrays.stream(scan.data.fieldNames()).map(table::dataColumn).forEach(request::addColumns);
+    }
     List<String> partitions = new ArrayList<>(request.hasAsOf() && table.keys().nonEmpty()
         ? txn.version(table.name(), request.getAsOf()).getPartitionsList() : txn.partitions(table.proto()));
     List<BoundFilter> filters = scan.filters.stream()
@@ -47,7 +56,7 @@ final class ScanPlan {
     for (List<String> some : Lists.partition(partitions, PARTITIONS_PER_CALL)) {
       PlanScanResponse plan = txn.call(request.clearPartitions().addAllPartitions(some), PlanScanResponse.parser());
       PlanScanResponse common = plan.toBuilder().clearGroups().build();
-      plan.getGroupsList().forEach(group -> add(group, common));
+      plan.getGroupsList().forEach(group -> add(group, common, request.getAsOf().getVersion()));
     }
   }
 
@@ -61,11 +70,10 @@ final class ScanPlan {
     });
   }
 
-  private void add(FileGroup proto, PlanScanResponse common) {
+  private void add(FileGroup proto, PlanScanResponse common, long asOf) {
     Map<String, Object> constants = scan.table.valuesOf(proto.getPartition());
     constants.putIfAbsent(RowIds.PARTITION, UTF8String.fromString(proto.getPartition()));
-    Version version = proto.hasVersion() ? proto.getVersion()
-        : Version.newBuilder().setNumber(scan.versions.getAsOf().getVersion()).build();
+    Version version = proto.hasVersion() ? proto.getVersion() : Version.newBuilder().setNumber(asOf).build();
     ChangesTable.addValues(scan.table, version, proto.getDeleted(), constants);
     FilePart.Group group = new FilePart.Group(proto, common, constants);
     proto.getFilesList().forEach(file -> files.add(new FilePart(group, file, 0, file.getLength())));

@@ -19,7 +19,7 @@ final class ScanRequest {
   /** Those of the output that files have, with their declared types. */
   final StructType data;
   final List<Expression> filters;
-  /** Has only as_of and changes_after. */
+  /** Has only as_of and changes_after, and the columns if they had other names then. */
   final PlanScanRequest versions;
 
   ScanRequest(Definition table, StructType output, List<Expression> filters, PlanScanRequest versions) {

@@ -1,5 +1,6 @@
 package skep.spark.scan;
 
+import com.google.common.collect.ObjectArrays;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.sql.SparkSession;
@@ -15,6 +16,7 @@ import scala.collection.JavaConverters;
 import skep.spark.rpc.Connection;
 import skep.spark.rpc.SkepException;
 import skep.spark.table.Definition;
+import skep.spark.table.Options;
 import skep.spark.table.Types;
 import skep.v1.EngineServiceOuterClass.PlanScanRequest;
 import skep.v1.TableOuterClass.FileFormat;
@@ -38,6 +40,13 @@ public final class SkepScanBuilder extends FileScanBuilder {
     this.versions = versions;
   }
 
+  /** Files of older columns are always read, so mergeSchema holds whatever its value. */
+  public static void checkOptions(CaseInsensitiveStringMap options, String table, String... more) {
+    String[] usual = {ChangesTable.STARTING_VERSION, ChangesTable.ENDING_VERSION, "maxVersionsPerTrigger",
+        "ignoreDeletes", "mergeSchema"};
+    Options.check(options, "reading " + table, ObjectArrays.concat(usual, more, String.class));
+  }
+
   private static InMemoryFileIndex noFiles() {
     return new InMemoryFileIndex(SparkSession.active(), scala.collection.immutable.List$.MODULE$.empty(),
         scala.collection.immutable.Map$.MODULE$.empty(), Option.empty(), NoopCache$.MODULE$, Option.empty(), Option.empty());
@@ -53,10 +62,6 @@ public final class SkepScanBuilder extends FileScanBuilder {
     if (table.proto().getFormat() == FileFormat.FILE_FORMAT_OTHER) {
       throw SkepException.notSupported(table + " has the SerDe '" + table.property("serialization.lib") + "', and this jar "
           + "reads only ORC, Parquet, Avro, JSON and delimited text; copy it into such a table with Hive or skepctl");
-    }
-    if (options.containsKey("startingTimestamp") || options.containsKey("endingTimestamp")) {
-      throw SkepException.notSupported("changes are chosen by startingVersion and endingVersion, not by time; find them "
-          + "with SHOW HISTORY in `skepctl sql`");
     }
     List<Expression> filters = new ArrayList<>(JavaConverters.seqAsJavaList(dataFilters()));
     return new SkepScan(Query.current(connection), new ScanRequest(table, output, filters, versions), options);

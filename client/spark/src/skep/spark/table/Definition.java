@@ -1,14 +1,19 @@
 package skep.spark.table;
 
-import com.google.common.collect.ObjectArrays;
+import com.google.common.base.Splitter;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.orc.TypeDescription;
 import org.apache.spark.sql.catalyst.catalog.ExternalCatalogUtils;
+import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import skep.spark.rpc.SkepException;
@@ -25,6 +30,8 @@ import skep.v1.TableOuterClass.TableName;
 public final class Definition implements Serializable {
   public static final String NULL_PARTITION = "__HIVE_DEFAULT_PARTITION__";
   public static final String SORTED_BY = "skep.sorted.by";
+  /** In the metadata of a column that is a char in Hive. */
+  public static final String UNPADDED_CHAR = "skep.char";
 
   private final Table table;
   private final StructType data;
@@ -35,8 +42,18 @@ public final class Definition implements Serializable {
     this.table = table;
     data = (StructType) Types.toSpark(structOf(table.getColumnsList()));
     keys = (StructType) Types.toSpark(structOf(table.getPartitionColumnsList()));
-    StructType all = new StructType(ObjectArrays.concat(data.fields(), keys.fields(), StructField.class));
-    schema = (StructType) Types.withChildren(all, i -> Types.shown(all.fields()[i].dataType()));
+    schema = new StructType(Stream.of(data, keys)
+        .flatMap(part -> Arrays.stream(part.fields()))
+        .map(Definition::shown)
+        .toArray(StructField[]::new));
+  }
+
+  private static StructField shown(StructField field) {
+    MetadataBuilder metadata = new MetadataBuilder();
+    if (Kind.of(field.dataType()) == Kind.CHAR) {
+      metadata.putBoolean(UNPADDED_CHAR, true);
+    }
+    return new StructField(field.name(), Types.shown(field.dataType()), true, metadata.build());
   }
 
   public static TypeDescription structOf(List<Column> columns) {
@@ -51,6 +68,16 @@ public final class Definition implements Serializable {
 
   public TableName name() {
     return table.getName();
+  }
+
+  /** With quotes. */
+  public String sqlName() {
+    return Types.quoted(name().getDatabase()) + "." + Types.quoted(name().getTable());
+  }
+
+  /** As in the property "format". */
+  public String format() {
+    return table.getFormat().name().replace("FILE_FORMAT_", "").toLowerCase(Locale.ROOT);
   }
 
   /** The columns that the files have. */
@@ -88,6 +115,20 @@ public final class Definition implements Serializable {
         .collect(Collectors.toList());
   }
 
+  public Optional<Constraint> constraint(Constraint.Kind kind, String column) {
+    return constraints(kind).stream().filter(rule -> rule.getColumns(0).equals(column)).findFirst();
+  }
+
+  /** The columns of SORTED BY in their order, and whether each descends. */
+  public Map<String, Boolean> sortOrder() {
+    Map<String, Boolean> order = new LinkedHashMap<>();
+    String sortedBy = property(SORTED_BY).toLowerCase(Locale.ROOT);
+    for (String part : Splitter.on(',').trimResults().omitEmptyStrings().split(sortedBy)) {
+      order.put(part.replaceFirst(" +(asc|desc)$", ""), part.endsWith(" desc"));
+    }
+    return order;
+  }
+
   /** Refuses a column for whose values Spark has no type. */
   public Column dataColumn(String name) {
     Column column = table.getColumns(data.fieldIndex(name));
@@ -114,6 +155,17 @@ public final class Definition implements Serializable {
       values.put(key.name(), value);
     }
     return values;
+  }
+
+  /** The name of a new partition with these internal values of Spark's. */
+  public String partitionOf(List<Object> values) {
+    StringJoiner name = new StringJoiner("/");
+    for (int i = 0; i < values.size(); i++) {
+      StructField key = keys.fields()[i];
+      String text = values.get(i) == null ? "" : ValueText.format(values.get(i), Kind.of(key.dataType()));
+      name.add(ExternalCatalogUtils.getPartitionPathString(key.name(), text));
+    }
+    return name.toString();
   }
 
   public LockComponent.Builder lock(LockKind kind) {

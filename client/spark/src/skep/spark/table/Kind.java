@@ -16,7 +16,13 @@ public enum Kind {
 
   /** Too slow to be called for each value. */
   public static Kind of(DataType type) {
-    return BY_NAME.getOrDefault(type.typeName().replaceFirst("^(decimal|char|varchar)\\([\\d,]+\\)$", "$1"), OTHER);
+    String name = withoutDefaultCollation(type.typeName());
+    return BY_NAME.getOrDefault(name.replaceFirst("^(decimal|char|varchar)\\([\\d,]+\\)$", "$1"), OTHER);
+  }
+
+  /** Spark 4.3 keeps it in the name of a type where a statement has it, as SHOW CREATE TABLE does. */
+  static String withoutDefaultCollation(String type) {
+    return type.replace(" collate UTF8_BINARY", "");
   }
 
   public boolean isInteger() {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.LocalFileSystem;
@@ -22,6 +23,16 @@ public final class Storage implements Serializable {
   public Storage(SparkSession session) {
     Configuration own = session.sessionState().newHadoopConf();
     conf = JavaSparkContext.fromSparkContext(session.sparkContext()).broadcast(new SerializableConfiguration(own));
+  }
+
+  /** Hadoop's spelling as Skep's. */
+  public static String location(String path) {
+    return path.replaceFirst("^file:/+", "/");
+  }
+
+  public static boolean isSame(String one, String other) {
+    return Stream.of(one, other).map(path -> location(path).replaceAll("^s3a(?=:)", "s3").replaceAll("/+$", ""))
+        .distinct().count() == 1;
   }
 
   /** Shared, and so not to be changed. */

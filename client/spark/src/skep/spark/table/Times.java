@@ -18,6 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.sql.catalyst.util.DateTimeUtils;
 import org.apache.spark.sql.catalyst.util.RebaseDateTime;
+import skep.v1.History.HistoryPoint;
 
 /** Spark's days and microseconds as Hive prints and stores them. */
 public final class Times {
@@ -89,6 +90,13 @@ public final class Times {
           : rules.getOffset(Instant.ofEpochMilli(millis)).getTotalSeconds() * MICROS_PER_SECOND);
       return julian ? rebase(wall, RebaseDateTime::rebaseJulianToGregorianDays) : wall;
     };
+  }
+
+  public static HistoryPoint point(long micros) {
+    Instant time = DateTimeUtils.microsToInstant(micros);
+    HistoryPoint.Builder point = HistoryPoint.newBuilder();
+    point.getTimeBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano());
+    return point.build();
   }
 
   public static long micros(com.google.protobuf.Timestamp time) {

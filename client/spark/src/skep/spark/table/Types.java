@@ -67,7 +67,7 @@ public final class Types {
       case OTHER:
         throw SkepException.notSupported("Hive has no type " + type.sql() + "; cast the column `" + column + "`");
       default:
-        return TypeDescription.fromString(type.catalogString());
+        return TypeDescription.fromString(Kind.withoutDefaultCollation(type.catalogString()));
     }
   }
 

@@ -5,9 +5,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
-import org.apache.spark.sql.catalyst.catalog.ExternalCatalogUtils;
 import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.LiteralValue;
@@ -20,9 +18,7 @@ import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.table.Condition;
 import skep.spark.table.Definition;
-import skep.spark.table.Kind;
 import skep.spark.table.Types;
-import skep.spark.table.ValueText;
 import skep.v1.TransactionServiceOuterClass.PartitionWrite;
 import skep.v1.TransactionServiceOuterClass.TableWrites;
 
@@ -32,10 +28,13 @@ final class Overwrite {
 
   private final Definition table;
   private final List<Condition> conditions = new ArrayList<>();
+  private final boolean isDynamic;
   private final boolean mayMeanDynamic;
 
-  Overwrite(Definition table, Predicate[] predicates) {
+  /** If it {@code isDynamic}, the predicates only limit the partitions that may get rows, unless they name one. */
+  Overwrite(Definition table, Predicate[] predicates, boolean isDynamic) {
     this.table = table;
+    this.isDynamic = isDynamic;
     for (Predicate predicate : predicates) {
       Condition condition = Condition.of(predicate, table.keys());
       if (condition != null) {
@@ -50,7 +49,8 @@ final class Overwrite {
     }
     // These are the predicates of INSERT OVERWRITE with dynamic partitions, which Hive and Spark understand differently.
     mayMeanDynamic = conditions.size() < table.keys().fields().length && !SQLConf.get().contains(MODE)
-        && Arrays.stream(predicates).allMatch(predicate -> predicate.name().matches("<=>|IS_NULL|ALWAYS_TRUE"));
+        && Arrays.stream(predicates).allMatch(predicate -> predicate.name().matches("<=>|IS_NULL|ALWAYS_TRUE"))
+        && !RunningStatement.statesCondition();
   }
 
   /** As Spark gives a value of a PARTITION clause. */
@@ -60,7 +60,7 @@ final class Overwrite {
 
   /** The partition, if the conditions give one value for each key. Otherwise empty. */
   String namedPartition() {
-    StringJoiner name = new StringJoiner("/");
+    List<Object> values = new ArrayList<>();
     for (StructField key : table.keys().fields()) {
       Optional<Condition> equality = conditions.stream()
           .filter(one -> key.name().equals(one.column) && one.operator == Condition.Operator.IN && one.values.size() == 1)
@@ -68,14 +68,16 @@ final class Overwrite {
       if (!equality.isPresent()) {
         return "";
       }
-      String value = ValueText.format(equality.get().values.first(), Kind.of(key.dataType()));
-      name.add(ExternalCatalogUtils.getPartitionPathString(key.name(), value));
+      values.add(equality.get().values.first());
     }
-    return covers(name.toString()) ? name.toString() : "";
+    return covers(table.partitionOf(values)) ? table.partitionOf(values) : "";
   }
 
   /** As in Hive, a named one is created even if it gets no rows. */
   List<String> partitions(Transaction txn) {
+    if (isDynamic && namedPartition().isEmpty()) {
+      return Collections.emptyList();
+    }
     List<String> existing = txn.partitions(table.proto()).stream().filter(this::covers).collect(Collectors.toList());
     return existing.isEmpty() && !namedPartition().isEmpty() ? Collections.singletonList(namedPartition()) : existing;
   }
@@ -84,13 +86,17 @@ final class Overwrite {
     return conditions.stream().allMatch(condition -> condition.matches(table.valuesOf(partition)));
   }
 
+  static boolean isEmpty(PartitionWrite write) {
+    return write.getFilesList().stream().allMatch(file -> file.getSize() == 0);
+  }
+
   /** If the statement {@code isExplicit}, it is known to mean all partitions. */
   void check(TableWrites written, boolean isExplicit) {
     for (PartitionWrite write : written.getWritesList()) {
       String partition = "the partition " + write.getPartition() + " of " + table;
       if (!covers(write.getPartition())) {
         throw SkepException.invalid("there are rows for " + partition + ", which is not to be overwritten; filter them out");
-      } else if (mayMeanDynamic && !isExplicit && write.getFilesList().stream().allMatch(file -> file.getSize() == 0)) {
+      } else if (mayMeanDynamic && !isExplicit && isEmpty(write)) {
         throw SkepException.invalid(partition + " gets no rows, so Hive would keep it and Spark would empty it; "
             + "SET " + MODE + " to dynamic to keep it, or to static to empty it");
       }

@@ -1,9 +1,7 @@
 package skep.spark.write;
 
-import com.google.common.base.Splitter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -53,15 +51,12 @@ public final class Placement {
   static SortOrder[] order(Definition table) {
     List<SortOrder> order = new ArrayList<>();
     keys(table).forEach(key -> order.add(Expressions.sort(key, SortDirection.ASCENDING)));
-    String sortedBy = table.property(Definition.SORTED_BY).toLowerCase(Locale.ROOT);
-    if (sortedBy.isEmpty() && !table.property("SORTBUCKETCOLSPREFIX").isEmpty()) {
+    if (table.sortOrder().isEmpty() && !table.property("SORTBUCKETCOLSPREFIX").isEmpty()) {
       throw SkepException.notSupported(table + " is sorted, but its order is not on record; set the property "
           + Definition.SORTED_BY + " to the columns of its SORTED BY clause");
     }
-    for (String part : Splitter.on(',').trimResults().omitEmptyStrings().split(sortedBy)) {
-      order.add(Expressions.sort(column(part.replaceFirst(" +(asc|desc)$", "")),
-          part.endsWith(" desc") ? SortDirection.DESCENDING : SortDirection.ASCENDING));
-    }
+    table.sortOrder().forEach((name, descends) ->
+        order.add(Expressions.sort(column(name), descends ? SortDirection.DESCENDING : SortDirection.ASCENDING)));
     return order.toArray(new SortOrder[0]);
   }
 

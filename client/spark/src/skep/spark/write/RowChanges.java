@@ -59,7 +59,7 @@ public final class RowChanges implements SupportsDelta {
       throw SkepException.notSupported("this Spark plans the read and the write of " + command + " apart, so they would "
           + "not share a transaction; use a version that the guide lists");
     }
-    return command == Command.DELETE ? new SkepWriteBuilder(connection, table, null, WriteOperation.WRITE_OPERATION_DELETE)
-        : new SkepWriteBuilder(connection, table, info, WriteOperation.WRITE_OPERATION_UPDATE);
+    return new SkepWriteBuilder(connection, table, info,
+        command == Command.DELETE ? WriteOperation.WRITE_OPERATION_DELETE : WriteOperation.WRITE_OPERATION_UPDATE);
   }
 }

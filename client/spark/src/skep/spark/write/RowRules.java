@@ -8,20 +8,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.Dataset;
-import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.CatalystTypeConverters;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.apache.spark.sql.catalyst.expressions.Expression;
-import org.apache.spark.sql.catalyst.optimizer.CollapseProject$;
-import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import skep.spark.plan.Plans;
 import skep.spark.rpc.SkepException;
 import skep.spark.table.BoundFilter;
 import skep.spark.table.Definition;
@@ -39,14 +32,14 @@ final class RowRules implements Serializable {
     this.table = definition.toString();
     this.input = input;
     Arrays.stream(definition.data().fieldNames()).forEach(definition::dataColumn);
-    // Spark converts the rows of a statement, but not those of a stream.
+    // Spark has converted the rows of a statement, but those of a stream may not fit.
     StructType schema = (StructType) Types.withoutLengths(definition.schema());
     for (StructField field : schema.fields()) {
       int ordinal = Types.indexOf(Arrays.asList(input.fieldNames()), field.name());
       if (ordinal < 0 || input.fields().length != schema.fields().length || !DataType.equalsIgnoreCaseAndNullability(
           Types.withoutLengths(input.fields()[ordinal].dataType()), field.dataType())) {
         throw SkepException.invalid("the rows have (" + input.toDDL() + "), but " + table + " has (" + schema.toDDL()
-            + "); select and cast exactly its columns");
+            + "); select and cast its columns, or add new ones with the option mergeSchema");
       }
       ordinals.put(field.name(), ordinal);
     }
@@ -60,27 +53,13 @@ final class RowRules implements Serializable {
     }
   }
 
-  // The optimizer replaces what cannot be evaluated, such as current_date().
   private void add(SparkSession session, StructType schema, Constraint rule, String text, String violation) {
     String name = "the constraint " + rule.getName() + " of " + table + ", " + text;
     try {
-      JavaRDD<Row> none = JavaSparkContext.fromSparkContext(session.sparkContext()).emptyRDD();
-      Dataset<Row> rows = session.createDataFrame(none, schema);
-      violations.put(name, new BoundFilter(inlined(rows.selectExpr(violation).queryExecution().optimizedPlan())));
+      violations.put(name, new BoundFilter(Plans.evaluable(Plans.select(session, schema, violation))));
     } catch (Exception e) {  // Scala declares none
       throw new SkepException("NOT_SUPPORTED", "Spark cannot evaluate " + name + "; use skepctl, or drop the constraint", e);
     }
-  }
-
-  // Spark 4 computes common subexpressions in a projection of their own.
-  private static Expression inlined(LogicalPlan plan) {
-    Project project = (Project) plan;
-    Expression result = (Expression) project.projectList().apply(0);
-    while (project.child() instanceof Project) {
-      project = (Project) project.child();
-      result = CollapseProject$.MODULE$.replaceAlias(result, CollapseProject$.MODULE$.getAliasMap(project));
-    }
-    return result;
   }
 
   int[] ordinals(List<String> columns) {

@@ -1,7 +1,9 @@
 package skep.spark.write;
 
 import java.util.Collections;
-import java.util.Map;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.sql.connector.distributions.Distribution;
 import org.apache.spark.sql.connector.distributions.Distributions;
@@ -17,6 +19,7 @@ import org.apache.spark.sql.connector.write.SupportsDynamicOverwrite;
 import org.apache.spark.sql.connector.write.SupportsOverwriteV2;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import skep.spark.rpc.Connection;
 import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
@@ -26,6 +29,7 @@ import skep.v1.LockOuterClass.LockComponent;
 import skep.v1.LockOuterClass.LockKind;
 import skep.v1.LockOuterClass.LockResource;
 import skep.v1.TransactionOuterClass.WriteOperation;
+import skep.v1.TransactionServiceOuterClass.CommitTransactionRequest;
 
 /** Collects what a statement does to a table. */
 public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwriteV2, SupportsDynamicOverwrite {
@@ -33,23 +37,40 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
   final Definition table;
   /** Null if there are no new rows. */
   final LogicalWriteInfo info;
+  public final WriteOptions options;
   WriteOperation operation;
-  /** Null unless it replaces partitions that get no rows. */
+  /** Null unless it overwrites. */
   Overwrite overwrite;
+  /** The partitions that are replaced even if they get no rows. */
+  Function<Transaction, List<String>> truncated =
+      txn -> overwrite == null ? Collections.emptyList() : overwrite.partitions(txn);
   boolean replacesTable;
+  boolean dropsEmptyPartitions;
+  /** Null unless the commit is more than that of the write's transaction. */
+  Consumer<CommitTransactionRequest.Builder> committer;
   /** Set if the table is being created. */
   private Transaction creation;
 
+  /** {@code info} may be null. */
   public SkepWriteBuilder(Connection connection, Definition table, LogicalWriteInfo info, WriteOperation operation) {
     this.connection = connection;
     this.table = table;
-    this.info = info;
+    this.info = operation == WriteOperation.WRITE_OPERATION_DELETE ? null : info;
     this.operation = operation;
+    options = new WriteOptions(info == null ? CaseInsensitiveStringMap.empty() : info.options(), table);
+    replacesTable = options.isStatic;
+    dropsEmptyPartitions = options.rollsBack && table.keys().nonEmpty();
   }
 
-  /** For CREATE TABLE AS, or without a transaction for REPLACE TABLE and TRUNCATE. */
-  public SkepWriteBuilder replacing(Transaction txn) {
+  /** For CREATE TABLE AS. {@code commit} is called once the files are in place. */
+  public SkepWriteBuilder creating(Transaction txn, Consumer<CommitTransactionRequest.Builder> commit) {
     creation = txn;
+    committer = commit;
+    return this;
+  }
+
+  /** For REPLACE TABLE and TRUNCATE. */
+  public SkepWriteBuilder replacing() {
     replacesTable = true;
     overwrite(new Predicate[0]);
     return this;
@@ -57,16 +78,13 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
 
   @Override
   public WriteBuilder overwrite(Predicate[] predicates) {
-    // Spark ignores these options for such a table.
-    Map<String, String> options = info == null ? Collections.emptyMap() : info.options();
-    if (options.containsKey("replaceWhere")) {
-      throw SkepException.notSupported("there is no option replaceWhere; use writeTo().overwrite(CONDITION)");
-    }
-    String mode = options.getOrDefault("partitionOverwriteMode", "");
-    replacesTable |= mode.equalsIgnoreCase("static");
+    return overwrite(predicates, options.isDynamic);  // Spark ignores the option for such a table
+  }
+
+  private WriteBuilder overwrite(Predicate[] predicates, boolean isDynamic) {
     if (creation == null) {
       operation = WriteOperation.WRITE_OPERATION_OVERWRITE;
-      overwrite = mode.equalsIgnoreCase("dynamic") ? null : new Overwrite(table, predicates);
+      overwrite = new Overwrite(table, predicates, isDynamic);
     }
     return this;
   }
@@ -74,11 +92,7 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
   @Override
   public WriteBuilder overwriteDynamicPartitions() {
     Predicate[] named = RunningStatement.staticPartition(table);
-    overwrite(named);
-    if (named.length == 0 && !replacesTable) {
-      overwrite = null;
-    }
-    return this;
+    return overwrite(named, named.length == 0 && !options.isStatic);
   }
 
   private LockComponent lock(LockKind kind) {
@@ -95,6 +109,11 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
     new WriteJob(this, () -> Transaction.withLock(connection, lock(LockKind.LOCK_KIND_EXCL_WRITE))).runWithoutTasks();
   }
 
+  void writeNoRows(Function<Transaction, List<String>> partitions) {
+    truncated = partitions;
+    writeNoRows();
+  }
+
   @Override
   public DeltaWrite build() {
     RunningStatement.refuseCachedReadOf(table);
@@ -105,7 +124,9 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
       return new SkepWrite(() -> creation != null ? creation : Transaction.withLock(connection, lock));
     }
     // Even for an INSERT, which is what Spark makes of a MERGE without WHEN MATCHED.
-    query.willWrite(lock(LockKind.LOCK_KIND_EXCL_WRITE));
+    LockComponent lock = lock(LockKind.LOCK_KIND_EXCL_WRITE);
+    // With an operation, the lock would add its partition to those that the query reads, before it has a directory.
+    query.willWrite(lock.getResource().getPartition().isEmpty() ? lock : lock.toBuilder().clearOperation().build());
     return new SkepWrite(query::writingTransaction);
   }
 
@@ -140,6 +161,10 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
 
     @Override
     public StreamingWrite toStreaming() {
+      if (options.application != null) {
+        throw SkepException.notSupported("a stream commits each batch to " + table + " once by itself; remove txnAppId and "
+            + "txnVersion, which are for the writes in foreachBatch");
+      }
       replacesTable = true;
       return new WriteJob(SkepWriteBuilder.this, transaction);
     }

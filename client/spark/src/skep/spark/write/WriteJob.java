@@ -2,7 +2,11 @@ package skep.spark.write;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.DeltaBatchWrite;
@@ -19,8 +23,8 @@ import skep.v1.EngineServiceOuterClass.BeginWriteRequest;
 import skep.v1.EngineServiceOuterClass.BeginWriteResponse;
 import skep.v1.EngineServiceOuterClass.FinishWriteRequest;
 import skep.v1.EngineServiceOuterClass.FinishWriteResponse;
-import skep.v1.TransactionServiceOuterClass.CommitProperty;
 import skep.v1.TransactionServiceOuterClass.CommitTransactionRequest;
+import skep.v1.TransactionServiceOuterClass.PartitionWrite;
 import skep.v1.TransactionServiceOuterClass.TableWrites;
 
 /** The driver's part of a statement, or of one batch of a stream. */
@@ -60,6 +64,10 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
 
   @Override
   public TaskWriter.Factory createStreamingWriterFactory(PhysicalWriteInfo info) {
+    if (Boolean.parseBoolean(SparkSession.active().sparkContext().getLocalProperty("__is_continuous_processing"))) {
+      throw SkepException.notSupported("a stream commits to " + statement.table + " in micro-batches; use another trigger "
+          + "than continuous");
+    }
     return createBatchWriterFactory(info);
   }
 
@@ -78,28 +86,26 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
 
   @Override
   public void commit(WriterCommitMessage[] results) {
-    txn.commit(finish(results));
+    Progress progress = new Progress(new Definition(write.getTable()));
+    WriteOptions options = statement.options;
+    boolean isNew = options.application == null || progress.advanceApplication(options.application, options.version);
+    commitIf(isNew, progress, results);
   }
 
-  /** The batch's number is committed with its rows, so one that Spark repeats is dropped. */
   @Override
   public void commit(long batch, WriterCommitMessage[] results) {
-    String key = "_meta.ingest.spark." + statement.info.queryId();
-    String last = write.getTable().getPropertiesOrDefault(key, "");
-    if (!last.isEmpty() && Long.parseLong(last) >= batch) {
+    Progress progress = new Progress(new Definition(write.getTable()));
+    commitIf(progress.advanceStream(statement.info.queryId(), batch), progress, results);
+  }
+
+  private void commitIf(boolean isNew, Progress progress, WriterCommitMessage[] results) {
+    if (isNew) {
+      Consumer<CommitTransactionRequest.Builder> committer = statement.committer != null ? statement.committer : txn::commit;
+      committer.accept(finish(results).mergeFrom(progress.commit.build()));
+    } else {
+      LOG.warn("Dropping a write that {} already has", statement.table);
       abort(results);
-      return;
-    } else if (!last.isEmpty() && Long.parseLong(last) < batch - 1) {
-      throw new SkepException("OPERATION_NOT_ALLOWED", "the stream is at batch " + batch + ", but " + statement.table
-          + " knows only those up to " + last + ", as after a restore; check for missing rows, and go on with "
-          + "ALTER TABLE " + statement.table + " UNSET TBLPROPERTIES ('" + key + "')");
     }
-    txn.commit(finish(results).addProperties(CommitProperty.newBuilder()
-        .setTable(statement.table.name())
-        .setKey(key)
-        .setValue(Long.toString(batch))
-        .setCompare(true)
-        .setExpected(last)));
   }
 
   private CommitTransactionRequest.Builder finish(WriterCommitMessage[] results) {
@@ -108,10 +114,7 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
         .setTable(statement.table.name())
         .setOperation(statement.operation);
     Arrays.stream(results).forEach(result -> request.mergeFrom(((TaskWriter.Result) result).files));
-    Overwrite overwrite = statement.overwrite;
-    if (overwrite != null) {
-      request.addAllTruncatedPartitions(overwrite.partitions(txn));
-    }
+    request.addAllTruncatedPartitions(statement.truncated.apply(txn));
     TableWrites written;
     try {
       written = txn.call(request, FinishWriteResponse.parser()).getWrites();
@@ -120,10 +123,34 @@ final class WriteJob implements DeltaBatchWrite, StreamingWrite {
       throw !e.getMessage().contains("(W-7)") ? e : new SkepException("INVALID_REQUEST",
           "several rows of the source match one row of " + statement.table + "; make the source's keys distinct", e);
     }
-    if (overwrite != null) {
-      overwrite.check(written, statement.replacesTable);
+    if (statement.overwrite != null) {
+      statement.overwrite.check(written, statement.replacesTable);
     }
-    return CommitTransactionRequest.newBuilder().addWriteSet(written);
+    CommitTransactionRequest.Builder commit =
+        CommitTransactionRequest.newBuilder().addWriteSet(written.toBuilder().setRollsBack(statement.options.rollsBack));
+    List<String> dropped = written.getWritesList().stream()
+        .filter(partition -> statement.dropsEmptyPartitions && Overwrite.isEmpty(partition))
+        .map(this::markDropped)
+        .collect(Collectors.toList());
+    if (!dropped.isEmpty()) {
+      commit.addAlterationsBuilder().setTable(statement.table.name()).addAllDroppedPartitions(dropped);
+    }
+    return commit;
+  }
+
+  /** Returns the partition's name. The daemon removes its directory only if the empty base has this file. */
+  private String markDropped(PartitionWrite partition) {
+    String base = partition.getFiles(0).getPath().toStringUtf8().split("/")[0];
+    Path marker = storage.path(write.getTable().getLocation(), partition.getPartition() + "/" + base + "/_skep_dropped");
+    try {
+      FileSystem fs = storage.fileSystem(marker);
+      fs.getFileStatus(marker.getParent());
+      fs.create(marker, false).close();
+    } catch (IOException e) {
+      throw new SkepException("STORAGE_UNWRITABLE", "the driver cannot create " + marker + "; give it access to the "
+          + "warehouse, or use skepctl", e);
+    }
+    return partition.getPartition();
   }
 
   @Override

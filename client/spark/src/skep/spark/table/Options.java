@@ -1,0 +1,60 @@
+package skep.spark.table;
+
+import com.google.common.base.Splitter;
+import com.google.common.collect.ImmutableMap;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import skep.spark.rpc.SkepException;
+
+/** Refuses the options that would have no effect. */
+public final class Options {
+  private static final String IGNORED = "spark.skep.ignoredOptions";
+  /** For those that people know from Spark's files, Delta and Iceberg, by a pattern of their names. */
+  private static final Map<String, String> ADVICE = ImmutableMap.<String, String>builder()
+      .put("replaceWhere|replaceOn|replaceUsing", "use writeTo().overwrite(CONDITION), or MERGE")
+      .put("overwrite-mode", "use partitionOverwriteMode")
+      .put("compression.*|(orc|parquet)\\.compress.*", "set the table property orc.compress or parquet.compression")
+      .put("orc\\..*", "set it as a table property")
+      .put("write-format", "set the table property format when you create the table")
+      .put("versionAsOf|timestampAsOf|snapshot-id|as-of-timestamp|branch|tag", "use VERSION AS OF or TIMESTAMP AS OF in SQL")
+      .put("readChangeFeed|readChangeData|(start|end)-snapshot-id", "read DATABASE.TABLE.changes")
+      .put("(start|end)ingTimestamp|stream-from-timestamp",
+          "changes are chosen by startingVersion and endingVersion, which you find in DATABASE.TABLE.history")
+      .put("max(Files|Bytes|Offsets)PerTrigger|streaming-max-.*", "use maxVersionsPerTrigger")
+      .put("ignoreChanges|skipChangeCommits|streaming-skip-.*",
+          "use ignoreDeletes, which gives the new rows of an update too, or read DATABASE.TABLE.changes")
+      .put("split-size", "set spark.sql.files.maxPartitionBytes")
+      .build();
+
+  private Options() {}
+
+  /** {@code use} is what the options are for, such as "reading d.t". Those of Spark itself begin with two underscores. */
+  public static void check(Map<String, String> options, String use, String... known) {
+    List<String> ignored = Splitter.on(',').trimResults().splitToList(SQLConf.get().getConfString(IGNORED, ""));
+    Map<String, String> spelled =
+        options instanceof CaseInsensitiveStringMap ? ((CaseInsensitiveStringMap) options).asCaseSensitiveMap() : options;
+    for (String name : spelled.keySet()) {
+      if (!name.startsWith("__") && Types.indexOf(Arrays.asList(known), name) < 0 && Types.indexOf(ignored, name) < 0) {
+        String advice = ADVICE.entrySet().stream()
+            .filter(entry -> name.matches("(?i)" + entry.getKey()))
+            .map(Map.Entry::getValue)
+            .findFirst()
+            .orElse("remove it");
+        throw SkepException.notSupported("there is no option " + name + " for " + use + "; " + advice + ", or list it in "
+            + IGNORED + " to have it ignored");
+      }
+    }
+  }
+
+  /** False if it is not given. */
+  public static boolean isTrue(CaseInsensitiveStringMap options, String name) {
+    String value = options.getOrDefault(name, "false");
+    if (!value.matches("(?i)true|false")) {
+      throw SkepException.invalid("the option " + name + " is '" + value + "'; use true or false");
+    }
+    return Boolean.parseBoolean(value);
+  }
+}

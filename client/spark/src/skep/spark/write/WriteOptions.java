@@ -1,0 +1,49 @@
+package skep.spark.write;
+
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import skep.spark.rpc.SkepException;
+import skep.spark.scan.ChangesTable;
+import skep.spark.table.Definition;
+import skep.spark.table.Options;
+import skep.spark.table.Storage;
+
+/** The options of a write, checked. Immutable. */
+public final class WriteOptions {
+  /** Set by the procedure that rolls a table back. */
+  public static final String ROLLS_BACK = "__skep_rollback";
+
+  public final boolean mergesSchema;
+  public final boolean overwritesSchema;
+  public final boolean isDynamic;
+  final boolean isStatic;
+  final boolean rollsBack;
+  /** Null unless the write is to be idempotent. */
+  final String application;
+  final long version;
+
+  public WriteOptions(CaseInsensitiveStringMap options, Definition table) {
+    Options.check(options, "writing " + table, "partitionOverwriteMode", "mergeSchema", "merge-schema", "overwriteSchema",
+        "txnAppId", "txnVersion", "checkpointLocation", "queryName", "comment", "format", "path");
+    String mode = options.get("partitionOverwriteMode");
+    isDynamic = "dynamic".equalsIgnoreCase(mode);
+    isStatic = "static".equalsIgnoreCase(mode);
+    if (mode != null && !isDynamic && !isStatic) {
+      throw SkepException.invalid("the option partitionOverwriteMode is '" + mode + "'; use dynamic or static");
+    }
+    mergesSchema = Options.isTrue(options, "mergeSchema") || Options.isTrue(options, "merge-schema");
+    overwritesSchema = Options.isTrue(options, "overwriteSchema");
+    rollsBack = options.containsKey(ROLLS_BACK);
+    application = options.get("txnAppId");
+    if (options.containsKey("txnVersion") != (application != null) || "".equals(application)) {
+      throw SkepException.invalid("an idempotent write of " + table + " needs both options, txnAppId and txnVersion");
+    }
+    version = ChangesTable.parseVersion("txnVersion", options.getOrDefault("txnVersion", "0"), 0);
+    if (!options.getOrDefault("format", table.format()).equalsIgnoreCase(table.format())) {
+      throw SkepException.notSupported("the option format cannot change how " + table + " is stored, which is "
+          + table.format() + "; create the table with writeTo().tableProperty(\"format\", ...) or in SQL");
+    }
+    if (options.containsKey("path") && !Storage.isSame(options.get("path"), table.proto().getLocation())) {
+      throw SkepException.invalid(table + " is at " + table.proto().getLocation() + "; remove the option path");
+    }
+  }
+}

@@ -1,0 +1,149 @@
+"""Spark changes the columns, partitions and definitions of tables, and calls procedures."""
+
+import re
+
+from harness import wait_for
+from pyspark.sql import functions
+from spark_harness import SPARK_3, SparkTest, extended, new_session
+
+
+class Columns(SparkTest):
+    def test_columns_are_added_widened_and_described(self):
+        for form in "ORC", "PARQUET":
+            table = self.table(f"(k int NOT NULL, s array<struct<a:int>>) PARTITIONED BY (p int) STORED AS {form}",
+                               "INSERT INTO $ SELECT 1, array(named_struct('a', 1)), 1")
+            for change in ("ADD COLUMNS (V string COMMENT 'new', s.element.b date)", "ALTER COLUMN k TYPE bigint",
+                           "ALTER COLUMN s.element.a TYPE bigint", "ALTER COLUMN k COMMENT 'key'", "ALTER COLUMN k DROP NOT NULL",
+                           "ALTER COLUMN v SET DEFAULT 'first'", "ALTER COLUMN v SET DEFAULT 'second'"):
+                self.sql(f"ALTER TABLE {table} {change}")
+            self.sql(f"INSERT INTO {table} VALUES (NULL, array(struct(5000000000, NULL)), DEFAULT, 2)")
+            self.sql(f"ALTER TABLE {table} ALTER COLUMN v DROP DEFAULT")
+            self.ctl("sql", f"INSERT INTO {table} (k, p) VALUES (5000000000, 3)")
+            self.assert_rows(table, [{"k": 1, "s": [{"a": 1, "b": None}], "v": None, "p": 1},
+                                     {"k": None, "s": [{"a": 5000000000, "b": None}], "v": "second", "p": 2},
+                                     {"k": 5000000000, "s": None, "v": None, "p": 3}])
+            self.assertEqual(self.sql(f"SELECT s.a, s.b FROM {table} WHERE p = 1"), [([1], [None])])
+            self.assertLessEqual({("k", "bigint", "key"), ("v", "string", "new")}, set(self.sql(f"DESCRIBE {table}")))
+
+    def test_refused_changes_leave_the_table_alone(self):
+        table = self.table("(k int, n bigint, b int, o int) PARTITIONED BY (p int) CLUSTERED BY (b) SORTED BY (o) INTO 2 BUCKETS")
+        before = self.sql(f"DESCRIBE {table}")
+        for change, message in [("ALTER COLUMN n TYPE float", "may not hold all values"), ("ALTER COLUMN b TYPE bigint", "bucket"),
+                                ("ALTER COLUMN o TYPE bigint", "skepctl sql"), ("ALTER COLUMN p TYPE bigint", "partition columns cannot"),
+                                ("ADD COLUMN v int NOT NULL", "would get NULL"), ("ADD COLUMN v int DEFAULT 1", "would get NULL"),
+                                ("ADD COLUMN v int FIRST", "only at the end"), ("SET LOCATION '/elsewhere'", "skepctl move")]:
+            with self.subTest(change):
+                self.refuses(message, f"ALTER TABLE {table} {change}")
+        self.assertEqual(self.sql(f"DESCRIBE {table}"), before)
+        self.sql(f"ALTER TABLE {table} ALTER COLUMN k TYPE double")
+        self.assertIn(("k", "double", None), self.sql(f"DESCRIBE {table}"))
+        self.await_no_transactions()
+
+    def test_the_advised_statement_runs_in_skepctl(self):
+        for form, changes, row in [("ORC", ["RENAME COLUMN v TO w"], {"k": 1, "w": "a", "n": 2}),
+                                   ("PARQUET", ["ALTER COLUMN v FIRST", "DROP COLUMN n", "ADD COLUMN m int"], {"v": "a", "k": 1, "m": None})]:
+            table = self.table(f"(k int, v string, n int) STORED AS {form}", "INSERT INTO $ VALUES (1, 'a', 2)")
+            for change in changes:
+                error = self.refuses("files must be checked", f"ALTER TABLE {table} {change}")
+                self.ctl("sql", re.findall("run (ALTER TABLE .*?);", error)[0])
+            self.assertEqual([list(one.asDict().items()) for one in self.spark.table(table).collect()], [list(row.items())])
+
+
+class Partitions(SparkTest):
+    daemon_options = ("--cleaner.trash-retention", "0s")
+
+    def test_partitions_are_added_truncated_and_dropped(self):
+        table = self.table("(k int) PARTITIONED BY (p int, q string)", "INSERT INTO $ VALUES (1, 1, 'a/b'), (2, 1, NULL), (3, 2, 'a')")
+        self.sql(f"ALTER TABLE {table} ADD IF NOT EXISTS PARTITION (p = 2, q = 'a') PARTITION (p = 3, q = 'x') PARTITION (p = 4, q = 'x')")
+        self.sql(f"ALTER TABLE {table} DROP PARTITION (p = 1, q = 'a/b'), PARTITION (p = 4, q = 'x')")
+        self.sql(f"TRUNCATE TABLE {table} PARTITION (p = 1)")
+        self.assertEqual(self.partitions(table), ["p=1/q=null", "p=2/q=a", "p=3/q=x"])
+        self.assert_both_read(table, [(3, 2, "a")])
+        self.sql(f"ALTER TABLE {table} ADD PARTITION (p = 1, q = 'a/b')")
+        self.assert_both_read(table, [(3, 2, "a")])
+        self.refuses("no partition p=9/q=a", f"TRUNCATE TABLE {table} PARTITION (p = 9, q = 'a')")
+        self.refuses("leave out LOCATION", f"ALTER TABLE {table} ADD PARTITION (p = 5, q = 'a') LOCATION '{self.home}'")
+        wait_for(lambda: not (self.location(table) / "p=4").exists(), "the removal of the directory")
+        (foreign := self.location(table) / "p=5/q=a").mkdir(parents=True)
+        (foreign / "000000_0").write_text("rows")
+        self.refuses("skepctl load", f"ALTER TABLE {table} ADD PARTITION (p = 5, q = 'a')")
+
+
+class Replacements(SparkTest):
+    def test_another_definition_makes_another_table(self):
+        table = self.table("(k int, v string)", "INSERT INTO $ VALUES (1, 'a')")
+        replace = f"CREATE OR REPLACE TABLE {table} USING acid PARTITIONED BY (v) TBLPROPERTIES (format = 'parquet') AS SELECT"
+        tables = self.sql("SHOW TABLES IN d")
+        self.refuses("no rows", f"{replace} string(raise_error('no rows')) n, v FROM {table}")
+        self.assert_both_read(table, [(1, "a")])
+        self.sql(f"{replace} concat(k, '!') n, v FROM {table}")
+        self.assert_both_read(table, [("1!", "a")])
+        self.assertEqual(self.partitions(table), ["v=a"])
+        self.assertEqual(self.sql("SHOW TABLES IN d"), tables)
+        self.ctl("sql", f"ALTER TABLE {table} RENAME TO {(other := self.new_name())}; UNDROP TABLE {table}")
+        self.assert_both_read(table, [(1, "a")])
+        self.sql(f"REPLACE TABLE {other} (day date NOT NULL) USING acid")
+        self.assertEqual(self.spark.table(other).columns, ["day"])
+        self.await_no_transactions()
+
+    def test_save_as_table_replaces_a_definition_only_if_told_to(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1)")
+        writer = self.spark.sql("SELECT 'a' s, 2 p").write.format("acid").mode("overwrite")
+        self.fails_with("overwriteSchema=true", writer.saveAsTable, table)
+        self.fails_with("another definition", writer.options(overwriteSchema=True, partitionOverwriteMode="dynamic").saveAsTable, table)
+        self.assert_both_read(table, [(1, 1)])
+        writer.option("partitionOverwriteMode", "static").saveAsTable(table)
+        self.assert_both_read(table, [("a", 2)])
+
+    def test_the_same_definition_keeps_the_history(self):
+        table = self.table("(k int NOT NULL, t timestamp with local time zone)")
+        self.sql(f"INSERT INTO {table} VALUES (1, TIMESTAMP '2020-01-01 00:00:00Z')")
+        before = self.read(table)
+        self.spark.table(table).write.format("acid").mode("overwrite").saveAsTable(table)
+        self.assertEqual(self.read(table), before)
+        self.sql(f"CREATE OR REPLACE TABLE {table} (k int NOT NULL COMMENT 'key', t timestamp) USING acid COMMENT 'about'")
+        self.assertEqual(self.sql(f"SELECT version FROM {table}.history"), [(1,), (2,), (3,)])
+        self.assertLessEqual({"key", "about"}, {cell for row in self.sql(f"DESCRIBE EXTENDED {table}") for cell in row})
+        self.assert_both_read(table, [])
+
+
+class WithExtension(SparkTest):
+    def setUp(self):
+        super().setUp()
+        self.spark = new_session(extended, endpoint=self.tcp())
+
+    def test_an_append_adds_columns_if_told_to(self):
+        table = self.table("(k int, s struct<a:int>, v string DEFAULT 'x') PARTITIONED BY (p int)")
+        rows = self.spark.sql("SELECT 1 p, 2.5D Extra, named_struct('b', 'new', 'a', 1) s, 1 K")
+        self.fails_with("INCOMPATIBLE_DATA_FOR_TABLE|ARITY_MISMATCH", rows.writeTo(table).append)
+        unfit = rows.withColumn("k", rows.s).writeTo(table).option("mergeSchema", "true")
+        self.fails_with("INCOMPATIBLE_DATA_FOR_TABLE", unfit.append)
+        self.assertEqual(self.spark.table(table).columns, ["k", "s", "v", "p"])
+        rows.write.format("acid").mode("append").option("mergeSchema", "true").saveAsTable(table)
+        self.spark.sql("SELECT 2 p, true more").writeTo(table).option("mergeSchema", "true").overwritePartitions()
+        self.spark.sql("SELECT 3L a, NULL b, 'y' c, 0 d, false e, 3 f").write.insertInto(table)
+        self.assertEqual(self.sql(f"SELECT k, s.b, v, extra, more, p FROM {table}"),
+                         [(1, "new", "x", 2.5, None, 1), (3, None, "y", 0, False, 3), (None, None, "x", None, True, 2)])
+
+    def test_an_append_is_converted_as_without_the_extension(self):
+        table = self.table("(k bigint, v string)")
+        self.spark.sql("SELECT 'a' V, 1 K").write.format("acid").mode("append").saveAsTable(table)
+        self.spark.sql("SELECT 2 x, 'b' y").write.format("acid").insertInto(table)
+        self.assert_both_read(table, [(1, "a"), (2, "b")])
+
+    def test_an_insert_may_omit_columns(self):
+        table = self.table("(k int, v string DEFAULT 'x', n int) PARTITIONED BY (p int)")
+        self.sql(f"INSERT INTO {table} PARTITION (p = 1) (k) VALUES (1)")
+        self.sql(f"INSERT INTO {table} (p, V) VALUES (2, DEFAULT), (2, 'y')")
+        self.spark.sql("SELECT 2 p, 3 k").writeTo(table).option("mergeSchema", "true").overwrite(functions.col("p") == 2)
+        self.assert_both_read(table, [(1, "x", None, 1), (3, "x", None, 2)])
+
+    def test_a_merge_adds_columns_if_told_to(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1), (2, 1)")
+        merge = (f"MERGE WITH SCHEMA EVOLUTION INTO {table} t USING (VALUES (2, 5, 1), (3, 6, 2) s(k, n, p)) s ON t.k = s.k "
+                 "WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT *")
+        if self.spark.version < "4.1":
+            self.refuses("PARSE_SYNTAX_ERROR" if SPARK_3 else "ignores WITH SCHEMA EVOLUTION", merge)
+        else:
+            self.sql(merge)
+            self.assert_both_read(table, [(1, None, 1), (2, 5, 1), (3, 6, 2)])

@@ -1,0 +1,87 @@
+"""Each option, property and clause is followed, or refused before anything changes."""
+
+from spark_harness import SPARK_3, SparkTest
+
+
+class Options(SparkTest):
+    def test_options_of_a_write(self):
+        table, absent = self.table("(id bigint)", "INSERT INTO $ VALUES (7)"), self.new_name()
+        for options, message in [({"replaceWhere": "id = 0"}, "use writeTo"), ({"compression": "zstd"}, "orc.compress"),
+                                 ({"userMetadata": "x"}, "no option userMetadata"), ({"overwrite-mode": "dynamic"}, "OverwriteMode"),
+                                 ({"partitionOverwriteMode": "dinamic"}, "use dynamic or static"), ({"mergeSchema": "yes"}, "true or false"),
+                                 ({"txnAppId": "job"}, "needs both"), ({"txnAppId": "job", "txnVersion": "x"}, "must be a number"),
+                                 ({"format": "parquet"}, "tableProperty")]:
+            with self.subTest(options):
+                writer = self.spark.range(1).write.format("acid").mode("overwrite").options(**options)
+                self.fails_with(message, writer.insertInto, table)
+                self.fails_with(message, writer.saveAsTable, absent)
+        self.fails_with("remove the option path", self.spark.range(1).writeTo(table).option("path", str(self.home)).append)
+        self.assertFalse(self.spark.catalog.tableExists(absent))
+        self.sql("SET spark.skep.ignoredOptions=header, usermetadata")
+        self.spark.range(1).writeTo(table).options(userMetadata="x", format="ORC", path=f"file:{self.location(table)}").append()
+        self.assert_both_read(table, [(7,), (0,)])
+        self.spark.range(1).writeTo(absent).using("acid").tableProperty("format", "parquet").create()
+        self.assertIn("PARQUET", self.ctl("show", "table", absent, "--json"))
+        self.await_no_transactions()
+
+    def test_options_of_a_read(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)")
+        for option, message in [("snapshot-id", "VERSION AS OF"), ("readChangeFeed", "TABLE.changes"), ("pathGlobFilter", "remove it"),
+                                ("maxFilesPerTrigger", "maxVersionsPerTrigger"), ("skipChangeCommits", "ignoreDeletes")]:
+            with self.subTest(option):
+                self.fails_with(message, self.spark.read.option(option, 1).table(table).collect)
+        stream = self.spark.readStream.option("maxBytesPerTrigger", 1).table(table).writeStream.format("noop")
+        self.fails_with("maxVersionsPerTrigger", lambda: stream.trigger(availableNow=True).start().awaitTermination())
+        past = self.spark.read.option("versionAsOf", 1).table(table)
+        if SPARK_3:
+            self.fails_with("VERSION AS OF", past.collect)
+        else:
+            self.assertEqual(past.collect(), [(1,)])
+        self.assertEqual(self.spark.read.option("mergeSchema", "true").table(table).count(), 2)
+
+    def test_options_of_a_sink(self):
+        rows, table = self.spark.readStream.format("rate").load().select("value"), self.table("(value bigint)")
+        for message, writer in [("micro-batches", rows.writeStream.trigger(continuous="1 second")),
+                                ("no option maxRecordsPerFile", rows.writeStream.option("maxRecordsPerFile", 1)),
+                                ("foreachBatch", rows.writeStream.options(txnAppId="job", txnVersion=1))]:
+            query = writer.toTable(table, checkpointLocation=str(self.home / self.new_name()))
+            self.addCleanup(query.stop)
+            self.fails_with(message, query.awaitTermination, 120)
+        self.assert_rows(table, [])
+
+    def test_clauses_of_a_new_table(self):
+        table = self.new_name()
+        clauses = [("(s struct<a: int NOT NULL>) USING acid", "only a whole column"),
+                   ("(t timestamp DEFAULT now()) USING acid", "could not evaluate"),
+                   ("(a array<int> DEFAULT array(1)) USING acid", "could not evaluate"),
+                   ("(k int, g int GENERATED ALWAYS AS (k + 1)) USING acid", "(?i)generated"),
+                   ("(t timestamp) USING acid PARTITIONED BY (days(t))", "use a column"),
+                   ("(k int) USING acid OPTIONS (compression 'zstd')", "orc.compress"),
+                   ("(k int) USING acid TBLPROPERTIES (delta.appendOnly = true)", "Delta or Iceberg"),
+                   ("(k int) USING acid TBLPROPERTIES (write.format.default = 'parquet')", "property format")]
+        if not SPARK_3:
+            clauses += [("(k int) USING acid CLUSTER BY (k)", "use a column"), ("(s string COLLATE UTF8_LCASE) USING acid", "no type"),
+                        ("(s string) USING acid DEFAULT COLLATION UTF8_LCASE", "(?i)collat"),
+                        ("(k int, CONSTRAINT c CHECK (k > 0)) USING acid", "(?i)constraint"),
+                        ("(k int PRIMARY KEY) USING acid", "(?i)constraint|syntax error"),
+                        ("(k bigint GENERATED ALWAYS AS IDENTITY) USING acid", "(?i)identity")]
+        for clause, message in clauses:
+            with self.subTest(clause):
+                self.refuses(message, f"CREATE TABLE {self.new_name()} {clause}")
+        self.refuses("leave out EXTERNAL", f"CREATE EXTERNAL TABLE {table} (k int) USING acid LOCATION '{self.home}/warehouse/mine'")
+        self.sql(f"CREATE TABLE {table} (k int) USING acid CLUSTERED BY (k) INTO 2 BUCKETS OPTIONS (orc.compress 'ZSTD')")
+        self.refuses("skep.history.retention", f"ALTER TABLE {table} SET TBLPROPERTIES (delta.logRetentionDuration = '7 days')")
+        for change in "SET TBLPROPERTIES (bucketing_version = 1)", "UNSET TBLPROPERTIES (bucketing_version)":
+            self.refuses("another bucketing_version", f"ALTER TABLE {table} {change}")
+
+    def test_every_writer_gets_the_same_defaults(self):
+        table = self.new_name()
+        defaults = ["binary DEFAULT X'01FF'", r"string DEFAULT concat('it\'s ', r'\d', '\n')", "bigint DEFAULT 1 + 2L", "double DEFAULT 1e300",
+                    "date DEFAULT make_date(2020, 1, 2)", "timestamp DEFAULT TIMESTAMP '2020-01-02 03:04:05.6'", "decimal(5,2) DEFAULT -1.5",
+                    "boolean DEFAULT 1 < 2", "float DEFAULT 0.1F", "string DEFAULT NULL"]
+        self.sql(f"CREATE TABLE {table} (k int, {', '.join(f'c{i} {one}' for i, one in enumerate(defaults))}) USING acid")
+        self.sql(f"INSERT INTO {table} VALUES (1{', DEFAULT' * len(defaults)})")
+        self.ctl("sql", f"INSERT INTO {table} (k) VALUES (1)")
+        by_spark, by_skep = self.read(table)
+        self.assertEqual(by_spark, by_skep)
+        self.assertEqual([by_spark[f"c{i}"] for i in (1, 2, 4, 5)], ["it's \\d\n", 3, "2020-01-02", "2020-01-02 03:04:05.6"])
