@@ -153,6 +153,19 @@ class Writes(SparkTest):
         self.sql(f"FROM {source} " + " ".join(f"INSERT OVERWRITE {table} PARTITION (p = {p}) SELECT k" for p in (1, 2)))
         self.assert_both_read(table, [(1, 1), (1, 2)])
 
+    def test_several_inserts_read_one_snapshot_or_change_nothing(self):
+        live, other, archive = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)"), self.table("(k int)"), self.table("(k int)")
+        copy, keep, move = (f"INSERT INTO {other} SELECT k", f"INSERT OVERWRITE {live} SELECT k WHERE k > 1",
+                            f"INSERT INTO {archive} SELECT k WHERE k <= 1")
+        statement = f"FROM {live} {copy} {keep} {move}"
+        if SPARK_3:
+            self.refuses(f"put the insert into {live} last", statement)
+            self.fails_with("last", self.spark.sql, f"FROM {live} {keep} {move} AND k > :least", {"least": 0})
+            statement = f"FROM {live} {copy} {move} {keep}"
+        self.sql(statement)
+        for table, rows in (live, [(2,)]), (other, [(1,), (2,)]), (archive, [(1,)]):
+            self.assert_both_read(table, rows)
+
     def test_a_new_partition_from_the_same_table(self):
         table = self.table("(k int) PARTITIONED BY (p string)", "INSERT INTO $ VALUES (1, 'a'), (2, 'b')")
         for mode in "static", "dynamic":

@@ -42,6 +42,7 @@ public final class SkepExtensions implements SparkSessionExtensionsProvider {
   private static synchronized void addOptimizerRules(SparkSessionExtensions extensions) {
     if (WITH_OPTIMIZER_RULES.add(extensions)) {
       extensions.injectPreCBORule(ShadowGuard::new);
+      extensions.injectPreCBORule(MultiInsertGuard::new);
     }
   }
 
