@@ -206,6 +206,21 @@ class Writes(SparkTest):
         self.assert_both_read(table, [("x",)])
         self.await_no_transactions()
 
+    def test_a_char_matches_one_of_spark(self):
+        table, plain = self.table("(c char(4), n int)", "INSERT INTO $ VALUES ('ab', 1), ('abcd', 1)"), self.new_name()
+        self.sql(f"CREATE TABLE {plain} (c char(3), n int) USING parquet")
+        self.sql(f"INSERT INTO {plain} VALUES ('ab', 2), ('abc', 2)")
+        many = ", ".join(f"'{number}'" for number in range(20))
+        for query in (f"{table} t JOIN {plain} s ON s.c = t.c WHERE s.c = 'ab'", f"{table} WHERE c IN (SELECT c FROM {plain})",
+                      f"{plain} WHERE c IN (SELECT c FROM {table})", f"{table} t WHERE EXISTS (SELECT 1 FROM {plain} WHERE c = t.c)",
+                      f"(SELECT c FROM {table} INTERSECT SELECT c FROM {plain})", f"{table} WHERE c IN ('ab ', {many})"):
+            self.assertEqual(self.sql(f"SELECT count(*) FROM {query}"), [(1,)], query)
+        self.sql(f"MERGE INTO {table} t USING {plain} s ON t.c = s.c WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT *")
+        self.assertEqual(self.sql(f"SELECT * FROM {table}"), [("ab", 2), ("abc", 2), ("abcd", 1)])
+        self.sql(f"CREATE TABLE {(copy := self.new_name())} USING parquet AS SELECT c FROM {table}")
+        self.sql(f"INSERT INTO {copy} VALUES ('x ')")
+        self.assertEqual(self.sql(f"SELECT c FROM {copy} WHERE c = 'x '"), [("x ",)])
+
     def test_a_char_matches_in_every_statement(self):
         table = self.table("(c char(3), n int) PARTITIONED BY (p char(2))")
         self.sql(f"INSERT INTO {table} VALUES ('a', 0, 'x'), ('b ', 0, 'x ')")

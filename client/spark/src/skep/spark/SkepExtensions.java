@@ -7,6 +7,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.SparkSessionExtensionsProvider;
 import scala.runtime.BoxedUnit;
+import skep.spark.plan.CharComparisons;
 import skep.spark.plan.Plans;
 
 /**
@@ -41,6 +42,7 @@ public final class SkepExtensions implements SparkSessionExtensionsProvider {
 
   private static synchronized void addOptimizerRules(SparkSessionExtensions extensions) {
     if (WITH_OPTIMIZER_RULES.add(extensions)) {
+      extensions.injectOptimizerRule(session -> new CharComparisons());
       extensions.injectPreCBORule(ShadowGuard::new);
       extensions.injectPreCBORule(MultiInsertGuard::new);
     }
