@@ -292,6 +292,15 @@ class Catalog(SparkTest):
         self.refuses("SHOW TABLE EXTENDED is not supported for v2 tables", f"SHOW TABLE EXTENDED IN d LIKE '{table[2:]}|x*'")
         self.assertEqual([row[1] for row in self.sql(f"SHOW TABLE EXTENDED IN d LIKE '{plain[2:]}'")], [plain[2:]])
 
+    def test_show_create_table_gives_the_same_table(self):
+        table = self.table("(k int NOT NULL, c char(2), v string DEFAULT 'x', day date DEFAULT current_date) PARTITIONED BY (p int)")
+        ((statement,),) = self.sql(f"SHOW CREATE TABLE {table}")
+        self.sql(statement.replace(table, twin := self.new_name()))
+        self.assertRegex(self.ctl("sql", f"SHOW CREATE TABLE {twin}"), r"(?si)char\(2\).*PARTITIONED BY")
+        self.fails("NOT NULL", "sql", f"INSERT INTO {twin} (k, p) VALUES (NULL, 1)")
+        self.ctl("sql", f"INSERT INTO {twin} (k, p) VALUES (1, 1)")
+        self.assertEqual(self.sql(f"SELECT v, day IS NULL FROM {twin}"), [("x", False)])
+
     def test_a_database_has_its_location_and_keeps_its_trash(self):
         first, second = self.home / "warehouse/first place", self.home / "warehouse/second place"
         self.sql(f"CREATE DATABASE placed LOCATION '{first}'")
