@@ -62,6 +62,24 @@ class Streams(SparkTest):
             self.drain(rows, target)
             self.assertIn({"k": 9}, self.read(target))
 
+    def test_a_stream_fills_the_table_that_it_created_and_follows_its_columns(self):
+        source, target = self.table("(k int)", "INSERT INTO $ VALUES (1)"), self.new_name()
+        rows = self.spark.readStream.table(source).selectExpr("k", "TIMESTAMP '2020-01-01 01:00:00' + make_dt_interval(k) At")
+        writer = rows.writeStream.format("acid").partitionBy("At").option("checkpointLocation", str(self.home / target))
+        query = writer.toTable(target)
+        self.addCleanup(query.stop)
+        query.processAllAvailable()
+        self.ctl("sql", f"ALTER TABLE {target} ADD COLUMNS (v string DEFAULT 'x'); ALTER TABLE {target} CHANGE k k bigint")
+        self.insert(source, [{"k": 2}])
+        query.processAllAvailable()
+        query.stop()
+        self.insert(source, [{"k": 3}])
+        wider = rows.selectExpr("*", "k * 2 twice")
+        self.fails_with("option mergeSchema", self.drain, wider, target)
+        self.drain(wider, target, mergeSchema="true")
+        self.assert_rows(target, [{"k": k, "v": v, "twice": twice, "at": f"2020-01-0{k + 1} 01:00:00"}
+                                  for k, v, twice in ((1, None, None), (2, "x", None), (3, "x", 6))])
+
     def test_changes_across_a_new_column(self):
         source = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "UPDATE $ SET k = 3 WHERE k = 1",
                             "ALTER TABLE $ ADD COLUMNS (v int)", "INSERT OVERWRITE TABLE $ VALUES (4, 4)")

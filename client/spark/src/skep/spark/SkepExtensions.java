@@ -45,6 +45,7 @@ public final class SkepExtensions implements SparkSessionExtensionsProvider {
       extensions.injectOptimizerRule(session -> new CharComparisons());
       extensions.injectPreCBORule(ShadowGuard::new);
       extensions.injectPreCBORule(MultiInsertGuard::new);
+      extensions.injectPreCBORule(StreamColumns::new);
       extensions.injectPreCBORule(session -> new DeclaredColumns());
     }
   }
