@@ -80,6 +80,37 @@ class Streams(SparkTest):
         self.assert_rows(target, [{"k": k, "v": v, "twice": twice, "at": f"2020-01-0{k + 1} 01:00:00"}
                                   for k, v, twice in ((1, None, None), (2, "x", None), (3, "x", 6))])
 
+    def test_a_stream_follows_renamed_columns(self):
+        source = self.table("(k int, u string)", "INSERT INTO $ VALUES (1, 'a')", "ALTER TABLE $ CHANGE u v string")
+        target = self.table("(k int, name string)")
+        before = self.spark.readStream.table(source).toDF("k", "name")
+        self.drain(before, target)
+        self.ctl("sql", f"INSERT INTO {source} VALUES (2, 'b'); ALTER TABLE {source} CHANGE v w string; "
+                        f"INSERT INTO {source} VALUES (3, 'c'); INSERT INTO {source} VALUES (4, 'd'); "
+                        f"ALTER TABLE {source} CHANGE w name string; INSERT INTO {source} VALUES (5, 'e')")
+        self.fails_with("start it with the same checkpoint", self.drain, before, target)
+        self.drain(self.spark.readStream.table(source), target)
+        self.assert_both_read(target, list(enumerate("abcde", 1)))
+
+    def test_where_a_stream_starts_and_ends(self):
+        source = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)")
+        everything, newer = self.table("(k int)"), self.table("(k int)")
+        rows = self.spark.readStream.options(startingVersion=0, maxVersionsPerTrigger=1).table(source)
+        rows.writeStream.trigger(once=True).toTable(everything, checkpointLocation=str(self.home / everything)).awaitTermination()
+        self.assert_both_read(everything, [(1,), (2,)])
+        latest = self.spark.readStream.option("startingVersion", "latest").table(source)
+        self.drain(latest, newer)
+        self.forget_commits(newer)
+        self.insert(source, [{"k": 3}])
+        self.drain(latest, newer)
+        self.assert_both_read(newer, [(3,)])
+        self.ctl("erase", source, "--where", "k = 1", "--yes")
+        error = self.fails_with("expired or was erased", self.drain, latest, newer)
+        shutil.rmtree(self.home / newer)
+        self.insert(source, [{"k": 4}])
+        self.drain(self.spark.readStream.option("startingVersion", re.findall(r"startingVersion=(\d+)", error)[0]).table(source), newer)
+        self.assert_both_read(newer, [(3,), (4,)])
+
     def test_changes_across_a_new_column(self):
         source = self.table("(k int)", "INSERT INTO $ VALUES (1), (2)", "UPDATE $ SET k = 3 WHERE k = 1",
                             "ALTER TABLE $ ADD COLUMNS (v int)", "INSERT OVERWRITE TABLE $ VALUES (4, 4)")

@@ -1,0 +1,69 @@
+package skep.spark.scan;
+
+import com.google.common.collect.Lists;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import skep.spark.rpc.Transaction;
+import skep.spark.table.Definition;
+import skep.v1.EngineServiceOuterClass.PlanScanRequest;
+import skep.v1.History.GetVersionRequest;
+import skep.v1.History.GetVersionResponse;
+import skep.v1.History.HistoryPoint;
+import skep.v1.TableOuterClass.Column;
+
+/** Cuts a stream's batch where the table's columns were changed, and asks for each under the name that it had then. */
+final class BatchRanges {
+  // If the server words it otherwise, the column is not found and the stream stops.
+  private static final Pattern RENAME = Pattern.compile("the column `(.*)` became `(.*)` after version \\d+");
+
+  private final Transaction txn;
+  private final ScanRequest scan;
+
+  /** {@code scan} has the names that the columns have now. */
+  BatchRanges(Transaction txn, ScanRequest scan) {
+    this.txn = txn;
+    this.scan = scan;
+  }
+
+  /** The changes after one version up to another, or all rows of that one after {@link VersionOffset#NOTHING}. */
+  List<ScanRequest> between(long after, long last) {
+    List<ScanRequest> ranges = new ArrayList<>();
+    if (after == VersionOffset.NOTHING) {
+      ranges.add(range(PlanScanRequest.newBuilder(), last, breaksSince(last)));
+    } else if (after < last) {
+      List<String> breaks = breaksSince(after + 1);
+      if (breaks.isEmpty() || after + 1 == last || breaks.size() == breaksSince(last).size()) {
+        ranges.add(range(PlanScanRequest.newBuilder().setChangesAfter(after), last, breaks));
+      } else {
+        long middle = (after + last) / 2;
+        ranges.addAll(between(after, middle));
+        ranges.addAll(between(middle, last));
+      }
+    }
+    return ranges;
+  }
+
+  private List<String> breaksSince(long version) {
+    GetVersionRequest.Builder request = GetVersionRequest.newBuilder().setTxnId(txn.id()).setTable(scan.table.name());
+    request.getAsOfBuilder().setVersion(version);
+    return txn.call(request, GetVersionResponse.parser()).getBreakingChangesList();
+  }
+
+  private ScanRequest range(PlanScanRequest.Builder versions, long last, List<String> breaks) {
+    Definition table = scan.table;
+    for (String name : scan.data.fieldNames()) {
+      Column.Builder column = table.dataColumn(name).toBuilder();
+      for (String change : Lists.reverse(breaks)) {
+        Matcher rename = RENAME.matcher(change);
+        if (rename.matches() && rename.group(2).equals(column.getName())) {
+          column.setName(rename.group(1));
+        }
+      }
+      versions.addColumns(column);
+    }
+    versions.setAsOf(HistoryPoint.newBuilder().setVersion(last));
+    return new ScanRequest(table, scan.output, scan.filters, versions.build());
+  }
+}
