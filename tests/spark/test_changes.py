@@ -1,5 +1,6 @@
 """Spark changes the columns, partitions and definitions of tables, and calls procedures."""
 
+import json
 import re
 
 from harness import wait_for
@@ -147,3 +148,33 @@ class WithExtension(SparkTest):
         else:
             self.sql(merge)
             self.assert_both_read(table, [(1, None, 1), (2, 5, 1), (3, 6, 2)])
+
+    def test_compaction(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", *["INSERT INTO $ VALUES (1, 1), (2, 2)"] * 2)
+        self.assertRegex(self.sql(f"CALL system.compact('{table}', 'minor', partition => 'p=2')")[0][0], "p=2 succeeded")
+        self.sql("USE d")
+        self.assertEqual(len(self.sql(f"/* all */ call spark_catalog.system.compact(table => '{table[2:]}');")), 2)
+        compactions = json.loads(self.ctl("show", "compactions", table, "--json"))["compactions"]
+        self.assertCountEqual([(one["partition"], one["type"][-5:]) for one in compactions],
+                              [("p=2", "MINOR"), ("p=1", "MAJOR"), ("p=2", "MAJOR")])
+        for call, message in [(f"vacuum('{table}')", "no procedure vacuum"), (f"compact('{table}', 'full')", "use major"),
+                              (f"compact('{table}', kind => 'major')", "argument 2"), (f"compact('{table}', wait => 1)", "give a BOOLEAN"),
+                              ("compact()", "needs a table"), ("history('d.absent')", "no transactional table")]:
+            self.refuses(message, f"CALL system.{call}")
+
+    def test_history_and_rollback(self):
+        table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1), (2, 2)", "DELETE FROM $ WHERE k = 1",
+                           "ALTER TABLE $ ADD COLUMNS (v int DEFAULT 7)", "INSERT INTO $ VALUES (3, 3, 3)")
+        self.sql(f"CALL system.rollback('{table}', 1)")
+        self.assert_both_read(table, [(1, None, 1), (2, None, 2)])
+        self.assertEqual(self.partitions(table), ["p=1", "p=2"])
+        self.assertEqual([row[3] for row in self.sql(f"CALL system.history('{table}')")], ["INSERT", "DELETE", "INSERT", "ROLLBACK"])
+        ((moment,),) = self.sql(f"SELECT string(committed_at) FROM {table}.history WHERE version = 3")
+        self.sql(f"CALL system.rollback('{table}', timestamp => TIMESTAMP '{moment}')")
+        self.assert_both_read(table, [(2, None, 2), (3, 3, 3)])
+        self.ctl("sql", f"ALTER TABLE {table} CHANGE k n int")
+        self.refuses("`k` became `n`", f"CALL system.rollback('{table}', 1)")
+        plain = self.table("(k int)", "INSERT INTO $ VALUES (1)")
+        self.sql(f"CALL system.rollback(version => 0, table => '{plain}')")
+        self.assert_both_read(plain, [])
+        self.refuses("either a version or a timestamp", f"CALL system.rollback('{table}')")

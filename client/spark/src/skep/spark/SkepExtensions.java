@@ -27,6 +27,7 @@ public final class SkepExtensions implements SparkSessionExtensionsProvider {
 
   private static synchronized void load(SparkSessionExtensions extensions) {
     if (LOADED.add(extensions)) {
+      extensions.injectParser(CallParser::wrap);
       extensions.injectResolutionRule(SchemaEvolution::new);
       addOptimizerRules(extensions);
     }

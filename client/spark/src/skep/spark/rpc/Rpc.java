@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import skep.v1.AdminServiceOuterClass;
+import skep.v1.CompactionServiceOuterClass;
 import skep.v1.EngineServiceOuterClass;
 import skep.v1.LockServiceOuterClass;
 import skep.v1.TableServiceOuterClass;
@@ -33,6 +34,7 @@ final class Rpc {
       Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Map<Descriptors.Descriptor, String> METHODS = Stream.of(
           AdminServiceOuterClass.getDescriptor(),
+          CompactionServiceOuterClass.getDescriptor(),
           EngineServiceOuterClass.getDescriptor(),
           LockServiceOuterClass.getDescriptor(),
           TableServiceOuterClass.getDescriptor(),
