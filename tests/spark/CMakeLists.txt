@@ -4,7 +4,7 @@ skep_python_tests(spark PYTHON "${SKEP_THRIFT_PYTHON}"
 
 # Each entry is one process, whose tests share a cluster. Those of test_remote start their own.
 set(statements test_reads test_writes test_options test_changes test_streams test_connections test_failures)
-set(values test_fixtures test_generated)
+set(values test_fixtures test_generated test_programs)
 set(remote test_remote)
 foreach(version 3.5.6 4.3.0)
   foreach(suite statements values remote)
