@@ -14,6 +14,8 @@
 namespace skep::state {
 namespace {
 
+constexpr char kGivenUp[] = "given up";  // as the value of kTrashAttachment
+
 std::set<std::string> PartitionsBeingWritten(const State::Impl& s, TableId table) {
   std::set<std::string> partitions;
   for (const WriteIdRow& open : s.write_ids.OpenOf(table)) {
@@ -47,6 +49,9 @@ void FinishTablePurge(State::Impl& s, const PurgeTarget& target, Unit& unit) {
   if (registry.Dropped(target.table) == nullptr) return;
   if (target.trash_path.empty()) return registry.FinishPurge(target.table, unit);
   s.PutInTrash(target.table, target.trash_path, target.trash_time, unit);
+  // The trash may have been emptied while the purger was moving the table there.
+  if (target.trashed && !s.GoesToTrash(target.table))
+    s.attachments.Apply(target.table, {{"", kTrashAttachment, kGivenUp}}, unit);
 }
 
 }  // namespace
@@ -95,7 +100,8 @@ bool State::Impl::GoesToTrash(TableId id) const {
 
 bool State::Impl::HasExpired(const DroppedTableRow& row, Timestamp now) const {
   const auto retention = RetentionOf(*registry.RowOfDropped(row.id)).trash;
-  return row.rests_in_trash() && row.trash_time <= now - retention;
+  return row.rests_in_trash() && (row.trash_time <= now - retention ||
+                                  attachments.Find(row.id, "", kTrashAttachment) == kGivenUp);
 }
 
 std::vector<PurgeTarget> Trash::PurgeTargets(Timestamp now) const {

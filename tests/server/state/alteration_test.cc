@@ -138,6 +138,27 @@ TEST_F(AlterationTest, APurgeWaitsForOlderSnapshotsAndSurvivesARestart) {
   EXPECT_THAT(server.Create(Server::TableOf("a")), IsOk());
 }
 
+TEST_F(AlterationTest, ATableThatIsGivenUpOnItsWayToTheTrashIsDeletedThere) {
+  server.MakeTable("a");
+  const TxnId txn = OpenLocked("a");
+  ASSERT_THAT(
+      server.Do([&](State& s, Now now, Unit& u) { return s.catalog().Drop(txn, T("a"), now, u); }),
+      IsOk());
+  ASSERT_THAT(Alter(txn, {.table = T("a"), .purge = true, .trash = true}), IsOk());
+  PurgeTarget moved = server.state().trash().PurgeTargets().at(0);
+  ASSERT_TRUE(server.Do([&](State& s, Now now, Unit& u) {
+    return s.trash().GiveUpTrash(*s.trash().FindStoredTable(moved.table), {}, now, u);
+  }));
+  moved.trash_path = "/w/.skep-trash/batch/a";
+  moved.trash_time = Timestamp() + std::chrono::hours(1);
+  FinishPurge(moved);
+  server.Restart();
+  const PurgeTarget deleted = server.state().trash().PurgeTargets(Timestamp()).at(0);
+  EXPECT_EQ(deleted.trash_path, moved.trash_path);
+  FinishPurge(deleted);
+  EXPECT_THAT(server.stored().dropped_tables, IsEmpty());
+}
+
 TEST_F(AlterationTest, TheDefaultLocationIsUsableInTheBatchThatFinishesAPurge) {
   server.MakeTable("a");
   const TxnId txn = OpenLocked("a");
