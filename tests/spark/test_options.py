@@ -25,10 +25,12 @@ class Options(SparkTest):
         self.await_no_transactions()
 
     def test_insert_into_without_a_format_keeps_its_options(self):
-        table = self.table("(k bigint) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (7, 1), (8, 2)")
-        if SPARK_3:
-            self.fails_with("has discarded any options", self.spark.sql("SELECT 0, 1").write.insertInto, table, True)
+        self.check_insert_into(sees_views=not SPARK_3)
         self.spark = new_session(extended, endpoint=self.tcp())
+        self.check_insert_into(sees_views=True)
+
+    def check_insert_into(self, sees_views):
+        table = self.table("(k bigint) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (7, 1), (8, 2)")
         rows = self.spark.sql("SELECT 0, 1")
         self.sql("USE d")
         self.sql(f"CACHE TABLE {table}")
@@ -41,10 +43,17 @@ class Options(SparkTest):
         # Spark's own tables and views are left to Spark, also where one hides a transactional table.
         self.sql(f"CREATE TABLE {(plain := self.new_name())} (k int, p int) USING parquet")
         self.spark.table(plain).createTempView(table[2:])
-        for name in plain, table[2:]:
+        self.spark.table(plain).createGlobalTempView(table[2:])
+        for name in plain, plain[2:], f"global_temp.{table[2:]}":
             rows.write.insertInto(name)
-        self.assertEqual(self.sql(f"SELECT * FROM {plain}"), [(0, 1)] * 2)
-        self.assert_both_read(table, [(0, 1), (8, 2)])
+        if sees_views:
+            rows.write.insertInto(table[2:])
+        else:
+            self.fails_with("is a temporary view", rows.write.insertInto, table[2:])
+        self.assertEqual(self.sql(f"SELECT * FROM {plain}"), [(0, 1)] * (3 + sees_views))
+        rows.write.insertInto(table)
+        self.assert_both_read(table, [(0, 1), (0, 1), (8, 2)])
+        self.fails_with("TABLE_OR_VIEW_NOT_FOUND", rows.write.insertInto, "absent")
         self.assertEqual(self.spark.catalog.currentCatalog(), "spark_catalog")
 
     def test_table_exists_with_a_database(self):

@@ -49,12 +49,14 @@ abstract class CatalogBase implements CatalogExtension {
   TableCatalog session;
   private FunctionCatalog functions;
   private String name;
+  private boolean extended;
 
   @Override
   public void initialize(String catalog, CaseInsensitiveStringMap options) {
     name = catalog;
     connection = Connection.of(catalog, options);
     server = new ServerCatalog(connection);
+    extended = SkepExtensions.isLoaded(SparkSession.active());
     SkepExtensions.addOptimizerRules(SparkSession.active());
     TableExistsHook.install(SparkSession.active());
   }
@@ -68,13 +70,21 @@ abstract class CatalogBase implements CatalogExtension {
     }
   }
 
+  private boolean routesInsertInto() {
+    return session != null && !extended && InsertIntoRoute.beginUnseen();
+  }
+
   @Override
   public String name() {
+    routesInsertInto();
     return InsertIntoRoute.nameOf(name);
   }
 
   @Override
   public String[] defaultNamespace() {
+    if (routesInsertInto()) {
+      return InsertIntoRoute.currentNamespace();
+    }
     return session == null ? new String[] {"default"} : session.defaultNamespace();
   }
 

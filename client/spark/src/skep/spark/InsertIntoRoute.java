@@ -15,9 +15,13 @@ import skep.spark.rpc.SkepException;
  * Makes DataFrameWriter.insertInto pass its options on. Unless the writer has a format, Spark does that only for catalogs
  * other than spark_catalog. So the catalog goes by another name from the moment that insertInto has parsed the name of a
  * transactional table until it loads that table.
+ *
+ * <p>Without the extension the jar does not see that name. It then takes the other name for every insertInto, and hands
+ * the tables that are not transactional back to Spark.
  */
 final class InsertIntoRoute {
   private static final ThreadLocal<Boolean> RENAMED = ThreadLocal.withInitial(() -> false);
+  private static final ThreadLocal<Boolean> UNQUALIFIED = ThreadLocal.withInitial(() -> false);
 
   private InsertIntoRoute() {}
 
@@ -34,19 +38,35 @@ final class InsertIntoRoute {
     return Plans.seq(full);
   }
 
+  /** For a session without the extension. Returns whether insertInto is looking for the catalog of its table. */
+  static boolean beginUnseen() {
+    if (!Caller.insertIntoCalls("unapply") || AcidProvider.isChosen()) {
+      return false;
+    }
+    RENAMED.set(true);
+    return true;
+  }
+
+  /** Spark has asked for the current database, so the name has only one part. */
+  static String[] currentNamespace() {
+    UNQUALIFIED.set(true);
+    return new String[] {SparkSession.active().sessionState().catalog().getCurrentDatabase()};
+  }
+
   static String nameOf(String catalog) {
     return RENAMED.get() ? catalog + "_with_options" : catalog;
   }
 
-  static void end() {
+  /** Returns whether insertInto has come this way. */
+  static boolean end(Identifier table) {
+    final boolean renamed = RENAMED.get();
+    boolean unqualified = UNQUALIFIED.get();
     RENAMED.remove();
-  }
-
-  /** An overwrite whose options were discarded may replace rows that they were meant to keep. */
-  static void refuseLostOptions(Identifier table) {
-    if (Caller.isWriter("insertInto") && !Caller.insertIntoCalls("loadTable")) {
-      throw SkepException.notSupported("Spark has discarded any options of this overwrite of " + table + "; add "
-          + "format(\"acid\") before insertInto(), or set spark.sql.extensions=skep.spark.SkepExtensions");
+    UNQUALIFIED.remove();
+    if (unqualified && SparkSession.active().sessionState().catalog().isTempView(Plans.seq(Arrays.asList(table.name())))) {
+      throw SkepException.notSupported(table.name() + " is a temporary view; name the table with its database, or set "
+          + "spark.sql.extensions=skep.spark.SkepExtensions to insert through the view");
     }
+    return renamed;
   }
 }

@@ -79,8 +79,11 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
 
   @Override
   public Table loadTable(Identifier name) throws NoSuchTableException {
-    InsertIntoRoute.end();
+    boolean routed = InsertIntoRoute.end(name);
     Definition table = server.find(name);
+    if (routed && table == null && name.namespace().length == 1) {
+      return new V1Table(null);  // for any such table, insertInto starts again in its usual way
+    }
     if (table != null) {
       SkepTable loaded = new SkepTable(connection, table, null);
       return SchemaEvolution.BY_SPARK.isPresent() && Caller.isSchemaEvolution() ? new EvolvedTable(loaded) : loaded;
@@ -117,8 +120,6 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
       throw otherKind(name);  // Spark would drop it, and then fail to create a table of this format
     } else if (!(table instanceof SkepTable) || table instanceof EvolvedTable) {
       return table;
-    } else if (privileges.contains(TableWritePrivilege.DELETE)) {
-      InsertIntoRoute.refuseLostOptions(name);
     }
     EvolvedTable.remember((SkepTable) table);
     return SkepExtensions.isLoaded(SparkSession.active()) && Caller.isWriter("")
