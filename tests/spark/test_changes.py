@@ -45,7 +45,7 @@ class Columns(SparkTest):
         renamed = [("RENAME COLUMN k TO Key", None), ("ALTER COLUMN v FIRST", "was not changed: in"), ("DROP COLUMN key", "that constraint first")]
         dropped = [("DROP COLUMN v", "was not changed: in"), ("DROP COLUMN n", None), ("ADD COLUMN m int", "was not changed: in")]
         by_name = [("RENAME COLUMN v TO w", "would lose its values"), ("ALTER COLUMN v FIRST", None), ("DROP COLUMN n", None),
-                   ("ADD COLUMN n int", "would get the values stored as `n`"), ("ADD COLUMN m int AFTER v", None)]
+                   ("ADD COLUMN n int", "the new `n` would show the values"), ("ADD COLUMN m int AFTER v", None)]
         for form, changes, row in [("ORC", renamed, {"key": 1, "v": "a", "n": 2, "p": 3}), ("ORC", dropped, {"k": 1, "v": "a", "p": 3}),
                                    ("PARQUET", by_name, {"v": "a", "m": None, "k": 1, "p": 3})]:
             table = self.table(f"(k int NOT NULL, v string, n int) PARTITIONED BY (p int) STORED AS {form}", "INSERT INTO $ VALUES (1, 'a', 2, 3)")

@@ -72,12 +72,28 @@ class Catalog(DaemonTest):
                     self.compact(table, "major")
                     self.assertEqual([list(found.items()) for found in self.read(table)], [list(row.items())] * 2)
 
+    def test_the_matching_stays_while_files_rely_on_it(self):
+        by_name, by_position = "skep.column.matching=name", "skep.column.matching=position"
+        for options, change, other in [([], ("--rename-column", "a=x"), by_name),
+                                       ([], ("--rename-column", "a=x"), "skep.column.matching= Name"),
+                                       (["--set", by_name], ("--move-column", "c="), by_position),
+                                       (KINDS["parquet"], ("--drop-column", "a"), "parquet.column.index.access=true")]:
+            with self.subTest(change=change, other=other):
+                table = self.create("a int, b int, c int", *options)
+                self.insert(table, [{"a": 1, "b": 2, "c": 3}])
+                self.ctl("alter", "table", table, *change, "--yes")
+                rows = self.read(table)
+                self.fails(f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}", "set", "properties", table, other)
+                self.ctl("sql", f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}")
+                self.ctl("set", "properties", table, other, "_meta.misaligned_columns=")
+                self.assert_rows(table, rows)
+
     def test_a_dropped_column_does_not_come_back(self):
         table = self.create("a int, b int")
         self.insert(table, [{"a": 1, "b": 2}] * 2, "--commit-every", 1)
         self.compact(table, "major")
         self.ctl("alter", "table", table, "--drop-column", "b", "--yes")
-        self.fails("would get the values stored as `b`", "alter", "table", table, "--add-columns", "b int")
+        self.fails("the new `b` would show the values of an earlier column", "alter", "table", table, "--add-columns", "b int")
         self.compact(table, "major")
         self.ctl("alter", "table", table, "--add-columns", "b int")
         self.assert_rows(table, [{"a": 1, "b": None}] * 2)
@@ -88,7 +104,7 @@ class Catalog(DaemonTest):
             self.insert(table, [{"a": 1, "b": "secret"}])
             self.ctl("alter", "table", table, "--drop-column", "b", "--yes")
             self.ctl("alter", "table", table, "--change-columns", "a bigint")
-            self.fails("stored as `b`", "alter", "table", table, "--add-columns", f"{name} string")
+            self.fails("new `b`" if name == "b" else "stored as `b`", "alter", "table", table, "--add-columns", f"{name} string")
             self.ctl("truncate", "table", table, "--yes")
             self.ctl("alter", "table", table, "--add-columns", f"{name} string")
         table = self.create("a int, b string", "--format", "text", "--set", "serialization.last.column.takes.rest=true")

@@ -8,6 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
+#include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"
@@ -40,6 +41,23 @@ absl::Status CheckBucketHashStays(const TableRow& table, const Properties& prope
                      "change bucketing_version of",
                      "its rows lie in the buckets of the present one; create another table and "
                      "copy the rows");
+}
+
+absl::Status CheckMatchingStays(const TableRow& table, const Properties& properties) {
+  const auto by_name = [&](const Properties& of) {
+    return ColumnMatchingOf(table.format, of) == ColumnMatching::kName;
+  };
+  const std::string columns = PropertyIgnoreCase(properties, kMisalignedColumnsProperty);
+  if (columns.empty() || by_name(properties) == by_name(table.properties)) return absl::OkStatus();
+  return TableMayNot(
+      table.name,
+      "change the matching of columns of",
+      fmt::format("older files have other names or positions for `{0}`, whose values would be lost "
+                  "or misplaced; first rewrite the files with INSERT OVERWRITE TABLE {1} SELECT * "
+                  "FROM {1}, and then also set '{2}' = ''",
+                  columns,
+                  table.name.ToString(),
+                  kMisalignedColumnsProperty));
 }
 
 // In Hive these properties convert a table, and so decide whether DROP TABLE deletes its files.
@@ -87,6 +105,7 @@ absl::Status CheckMayBeSet(const TableRow& table, const TableRow& changed, const
   if (IsReplica(changed))
     return TableMayNot(table.name, "make a replica of", "use `skepctl replicate`");
   if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
+  SKEP_RETURN_IF_ERROR(CheckMatchingStays(table, changed.properties));
   return CheckExternalStays(table, set);
 }
 

@@ -10,7 +10,6 @@
 #include "storage/model/hive/field_names.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/partition_format.h"
-#include "storage/table/column_mapping.h"
 
 namespace skep::table {
 namespace {
@@ -85,9 +84,14 @@ absl::Status StoredColumnCheck::CheckFiles(const Scan& files, const PartitionSto
 }
 
 Properties StoredColumnCheck::PropertiesToSet() const {
-  if (dropped_ == dropped_before_) return {};
-  const std::vector<std::string> names(dropped_.begin(), dropped_.end());
-  return {{std::string(kDroppedColumnsProperty), JoinText(names, ",")}};
+  Properties changed;
+  const auto set = [&](std::string_view key, const std::set<std::string>& names) {
+    const std::string value = JoinText(std::vector(names.begin(), names.end()), ",");
+    if (value != PropertyIgnoreCase(defined_.properties, key)) changed.emplace(key, value);
+  };
+  set(kDroppedColumnsProperty, dropped_);
+  set(kMisalignedColumnsProperty, misaligned_);
+  return changed;
 }
 
 bool StoredColumnCheck::names_in_files() const {
@@ -129,10 +133,12 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
         changed_.columns.size() < table_.schema.columns.size()) {
       // Without the rewrite, a column that was renamed would be read as NULL.
       advice = fmt::format(
-          "First rewrite the files with {}. If other columns follow the dropped one, also run "
-          "ALTER TABLE {} SET TBLPROPERTIES ('skep.column.matching' = 'name') after that",
+          "First rewrite the files with {0}. If other columns follow the dropped one, also run "
+          "ALTER TABLE {1} SET TBLPROPERTIES ('skep.column.matching' = 'name', '{2}' = '') after "
+          "that",
           rewrite,
-          name);
+          name,
+          kMisalignedColumnsProperty);
     } else {
       advice += ". If an earlier change is in the way, first rewrite the files with " + rewrite;
     }
@@ -178,6 +184,10 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
     const bool uncovers = !origin && source == name && !dropped_before_.contains(name) &&
                           std::ranges::count(before.file_names(), name) == 0;
     if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
+    if (!origin && source == name) {
+      return RefuseFile(
+          file.path, fmt::format("the new `{}` would show the values of an earlier column", name));
+    }
     return RefuseFile(file.path,
                       source.empty()
                           ? fmt::format("`{}` would lose its values", name)
@@ -189,7 +199,19 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
                        std::ranges::count(after->file_names(), name) == 0;
     if (loses || dropped_before_.contains(name)) dropped_.insert(name);
   }
+  if (names_in_files()) NoteMisaligned(stored, *after);
   return absl::OkStatus();
+}
+
+void StoredColumnCheck::NoteMisaligned(const std::vector<Column>& stored,
+                                       const ColumnMapping& mapping) {
+  const ColumnMatching opposite =
+      matching_ == ColumnMatching::kName ? ColumnMatching::kPosition : ColumnMatching::kName;
+  for (size_t i = 0; i < changed_.columns.size(); ++i) {
+    const Column& column = changed_.columns[i];
+    const auto other = ColumnMapping::Make(stored, changed_.columns, {column}, "", opposite);
+    if (!other.ok() || other->SourceOf(0) != mapping.SourceOf(i)) misaligned_.insert(column.name);
+  }
 }
 
 }  // namespace skep::table

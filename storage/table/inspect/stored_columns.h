@@ -13,6 +13,7 @@
 #include "storage/model/hive/column_matching.h"
 #include "storage/model/trino_mode.h"
 #include "storage/table/catalog/column_rules.h"
+#include "storage/table/column_mapping.h"
 #include "storage/table/scan.h"
 
 namespace skep::table {
@@ -28,7 +29,7 @@ class StoredColumnCheck {
 
   // Checks the files of a partition. Errors: CannotAlter, and those of opening a file.
   absl::Status CheckFiles(const Scan& files, const PartitionStorage& storage);
-  // If they change: the names in these files whose values were given up on purpose.
+  // kDroppedColumnsProperty and kMisalignedColumnsProperty for these files, if they change.
   Properties PropertiesToSet() const;
 
  private:
@@ -38,6 +39,7 @@ class StoredColumnCheck {
   absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
   absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
   absl::Status CheckFile(const SourceFile& file);
+  void NoteMisaligned(const std::vector<Column>& stored, const ColumnMapping& mapping);
 
   fs::FileSystem& fs_;
   const TableRow& defined_;
@@ -45,6 +47,7 @@ class StoredColumnCheck {
   const TrinoMode trino_;
   const std::set<std::string> dropped_before_;
   std::set<std::string> dropped_;
+  std::set<std::string> misaligned_;
   // These are for the files of the latest partition.
   PartitionStorage storage_;
   TableRow table_;
