@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -45,6 +46,8 @@ absl::Status CurrentExceptionStatus() {
     throw;
   } catch (const NoSuchObjectException& error) {
     return MakeError(ErrorReason::kNoSuchTable, Printable(error.message));
+  } catch (const UnknownDBException& error) {
+    return MakeError(ErrorReason::kNoSuchTable, Printable(error.message));
   } catch (const NoSuchTxnException& error) {
     return MakeError(ErrorReason::kNoSuchTxn, Printable(error.message));
   } catch (const TxnAbortedException& error) {
@@ -73,6 +76,12 @@ absl::Status CurrentExceptionStatus() {
   } catch (const std::exception& error) {
     return MakeError(ErrorReason::kMetastoreUnavailable, Printable(error.what()));
   }
+}
+
+ClientCapabilities OwnCapabilities() {
+  ClientCapabilities capabilities;
+  capabilities.__set_values({ClientCapability::INSERT_ONLY_TABLES});
+  return capabilities;
 }
 
 bool LacksMethod(const absl::Status& status) {
@@ -192,14 +201,37 @@ absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTables(const std::st
 }
 
 absl::StatusOr<Table> MetastoreClient::GetTable(const TableName& name) {
-  ClientCapabilities capabilities;
-  capabilities.__set_values({ClientCapability::INSERT_ONLY_TABLES});
   GetTableRequest request;
   request.__set_dbName(name.database);
   request.__set_tblName(name.table);
-  request.__set_capabilities(capabilities);
+  request.__set_capabilities(OwnCapabilities());
   SKEP_ASSIGN_OR_RETURN(auto result, Get("get_table_req", &Stub::get_table_req, request));
   return std::move(result.table);
+}
+
+absl::StatusOr<std::vector<Table>> MetastoreClient::GetTables(std::span<const TableName> names) {
+  GetTablesRequest request;
+  request.__set_capabilities(OwnCapabilities());
+  std::vector<Table> tables;
+  for (size_t first = 0; first < names.size(); first += kBatch) {
+    request.dbName = names[first].database;
+    request.__set_tblNames(Transformed(BatchAt(names, first), &TableName::table));
+    SKEP_ASSIGN_OR_RETURN(
+        auto batch,
+        Get("get_table_objects_by_name_req", &Stub::get_table_objects_by_name_req, request));
+    std::ranges::move(batch.tables, std::back_inserter(tables));
+  }
+  return tables;
+}
+
+absl::StatusOr<std::vector<HiveObjectPrivilege>> MetastoreClient::GetGrants(
+    const TableName& table) {
+  constexpr int32_t kTable = 3;
+  HiveObjectRef object;
+  object.__set_objectType(kTable);
+  object.__set_dbName(table.database);
+  object.__set_objectName(table.table);
+  return Get("list_privileges", &Stub::list_privileges, object);
 }
 
 absl::StatusOr<std::vector<Partition>> MetastoreClient::GetPartitions(
@@ -328,7 +360,8 @@ absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
       NoneIfUnknown(Get("get_all_stored_procedures", &Stub::get_all_stored_procedures, catalog)));
   SKEP_ASSIGN_OR_RETURN(const auto packages,
                         NoneIfUnknown(Get("get_all_packages", &Stub::get_all_packages, catalog)));
-  SKEP_ASSIGN_OR_RETURN(const auto grants, Get("list_privileges", &Stub::list_privileges, Empty()));
+  SKEP_ASSIGN_OR_RETURN(const auto grants,
+                        Get("list_privileges", &Stub::list_privileges, HiveObjectRef()));
   SKEP_ASSIGN_OR_RETURN(const auto plans,
                         Get("get_all_resource_plans", &Stub::get_all_resource_plans, Empty()));
   std::set<std::string> objects;
@@ -363,17 +396,12 @@ absl::Status MetastoreClient::Heartbeat(TxnId txn) {
   return Call("heartbeat", [&](Stub& stub) { stub.heartbeat(request); });
 }
 
-absl::Status MetastoreClient::CreateTable(const Table& table) {
-  return Call("create_table", [&](Stub& stub) { stub.create_table(table); });
-}
-
-absl::Status MetastoreClient::AlterTable(const Table& table,
-                                         const std::map<std::string, std::string>& context) {
-  EnvironmentContext environment;
-  environment.__set_properties(context);
-  return Call("alter_table", [&](Stub& stub) {
-    stub.alter_table_with_environment_context(table.dbName, table.tableName, table, environment);
-  });
+absl::StatusOr<std::vector<ShowLocksResponseElement>> MetastoreClient::LocksIn(
+    const std::string& database) {
+  ShowLocksRequest request;
+  request.__set_dbname(database);
+  SKEP_ASSIGN_OR_RETURN(auto reply, Get("show_locks", &Stub::show_locks, request));
+  return std::move(reply.locks);
 }
 
 absl::Status MetastoreClient::Commit(TxnId txn) {

@@ -46,9 +46,20 @@ class MetastoreClient {
 
   absl::StatusOr<std::vector<std::string>> ListDatabases();
   absl::StatusOr<Database> GetDatabase(const std::string& name);
+  absl::Status CreateDatabase(const Database& database);
   absl::StatusOr<std::vector<TableName>> ListTables(const std::string& database);
   absl::StatusOr<Table> GetTable(const TableName& name);
+  // Of one database, in any order, and without those that do not exist.
+  absl::StatusOr<std::vector<Table>> GetTables(std::span<const TableName> names);
   absl::Status CreateTable(const Table& table);
+  // Without the foreign keys, whose parents may not exist yet.
+  absl::Status CreateTable(const Table& table, const SQLAllTableConstraints& constraints);
+  absl::Status AddForeignKeys(const std::vector<SQLForeignKey>& keys);
+  absl::Status RenameTable(Table table, const std::string& name);
+  absl::Status DropTableKeepingFiles(const TableName& name);
+  absl::Status AddPartitions(const std::vector<Partition>& partitions);
+  absl::StatusOr<std::vector<HiveObjectPrivilege>> GetGrants(const TableName& table);
+  absl::Status Grant(const std::vector<HiveObjectPrivilege>& grants);
   absl::Status AlterTable(const Table& table, const std::map<std::string, std::string>& context);
   absl::StatusOr<Partition> GetPartition(const TableName& table, const std::string& name);
   absl::StatusOr<std::vector<std::string>> ListPartitionNames(const TableName& table);
@@ -68,6 +79,7 @@ class MetastoreClient {
 
   absl::StatusOr<TxnId> OpenTxn(const OpenTxnRequest& request);
   absl::StatusOr<LockResponse> Lock(const LockRequest& request);
+  absl::StatusOr<std::vector<ShowLocksResponseElement>> LocksIn(const std::string& database);
   absl::Status Heartbeat(TxnId txn);
   absl::Status Commit(TxnId txn);
   // OK also if the transaction has ended, whether it aborted or committed.
@@ -78,6 +90,8 @@ class MetastoreClient {
   // In the order of `tables`.
   absl::StatusOr<std::vector<WriteIdSnapshot>> GetWriteIds(std::span<const TableName> tables,
                                                            const TxnSnapshot& txns);
+  // Makes all ids up to `high` committed. The metastore ignores it if it has ids for this name.
+  absl::Status SeedWriteIds(const TableName& table, int64_t high);
 
   absl::StatusOr<CompactionResponse> Compact(const CompactionRequest& request);
   // These return entries by ascending id.
@@ -94,6 +108,10 @@ class MetastoreClient {
   absl::Status MarkCleaned(const CompactionInfoStruct& info);
   absl::Status MarkFailed(CompactionInfoStruct info, std::string_view message);
   absl::Status MarkRefused(CompactionInfoStruct info, std::string_view message);
+  // Ends the cleaner's interest in the table's aborted writes, which then count as committed.
+  absl::Status ForgetAbortedWrites(const TableName& table, int64_t high);
+  // Raises the id of the next transaction. Those that it skips count as committed.
+  absl::Status SeedTxnIds(TxnId next);
 
  private:
   struct Link;

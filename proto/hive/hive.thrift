@@ -452,10 +452,11 @@ struct PartitionList {
   1: optional list<Partition> partitions
 }
 
-// Of these, only what names them.
 struct PrivilegeGrantInfo {
   1: optional string privilege
   3: optional string grantor
+  4: optional PrincipalType grantorType
+  5: optional bool grantOption
 }
 
 struct PrincipalPrivilegeSet {
@@ -466,13 +467,22 @@ struct HiveObjectRef {
   2: optional string dbName
   3: optional string objectName
   6: optional string catName
+  1: optional i32 objectType  // 3 for a table
 }
 
 struct HiveObjectPrivilege {
   2: optional string principalName
   4: optional PrivilegeGrantInfo grantInfo
+  1: optional HiveObjectRef hiveObject
+  3: optional PrincipalType principalType
+  5: optional string authorizer
 }
 
+struct PrivilegeBag {
+  1: required list<HiveObjectPrivilege> privileges
+}
+
+// Of these, only what names them.
 struct ResourcePlan {
   1: required string name
 }
@@ -1052,6 +1062,18 @@ struct TxnToWriteId {
 
 struct AllocateTableWriteIdsResponse {
   1: required list<TxnToWriteId> txnToWriteIds
+}
+
+struct ReplTblWriteIdStateRequest {
+  1: required string validWriteIdlist
+  2: required string user
+  3: required string hostName
+  4: required string dbName
+  5: required string tableName
+}
+
+struct SeedTxnIdRequest {
+  1: required i64 seedTxnId
 }
 
 struct AddDynamicPartitions {

@@ -160,12 +160,7 @@ absl::Status MetastoreCleaner::CleanAborts(const TableName& name,
   SKEP_ASSIGN_OR_RETURN(const int64_t forget,
                         CleanAbortedWrites(client_, fs_, table, now, resolved, check_stop));
   if (forget == 0) return absl::OkStatus();
-  hive::CompactionInfoStruct info;
-  info.__set_dbname(name.database);
-  info.__set_tablename(name.table);
-  info.__set_type(hive::CompactionType::ABORT_TXN_CLEANUP);
-  info.__set_highestWriteId(forget);
-  return client_.MarkCleaned(info);
+  return client_.ForgetAbortedWrites(name, forget);
 }
 
 }  // namespace skep::metastore

@@ -6,12 +6,8 @@ include "calls.thrift"
 namespace py hive_setup
 
 service Setup extends calls.MetastoreCalls {
-  void create_database(1: hive.Database database)
-      throws (1: hive.AlreadyExistsException o1, 2: hive.InvalidObjectException o2, 3: hive.MetaException o3)
   void drop_database(1: string name, 2: bool deleteData, 3: bool cascade)
       throws (1: hive.NoSuchObjectException o1, 2: hive.InvalidOperationException o2, 3: hive.MetaException o3)
-  void drop_table(1: string dbname, 2: string name, 3: bool deleteData)
-      throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o3)
   hive.Partition add_partition(1: hive.Partition new_part)
       throws (1: hive.InvalidObjectException o1, 2: hive.AlreadyExistsException o2, 3: hive.MetaException o3)
   bool submit_for_cleanup(1: hive.CompactionRequest o1, 2: i64 o2, 3: i64 o3) throws (1: hive.MetaException o1)
