@@ -25,11 +25,11 @@ class Options(SparkTest):
         self.await_no_transactions()
 
     def test_insert_into_without_a_format_keeps_its_options(self):
-        self.check_insert_into(sees_views=not SPARK_3)
+        self.check_insert_into()
         self.spark = new_session(extended, endpoint=self.tcp())
-        self.check_insert_into(sees_views=True)
+        self.check_insert_into()
 
-    def check_insert_into(self, sees_views):
+    def check_insert_into(self):
         table = self.table("(k bigint) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (7, 1), (8, 2)")
         rows = self.spark.sql("SELECT 0, 1")
         self.sql("USE d")
@@ -44,13 +44,9 @@ class Options(SparkTest):
         self.sql(f"CREATE TABLE {(plain := self.new_name())} (k int, p int) USING parquet")
         self.spark.table(plain).createTempView(table[2:])
         self.spark.table(plain).createGlobalTempView(table[2:])
-        for name in plain, plain[2:], f"global_temp.{table[2:]}":
+        for name in plain, plain[2:], table[2:], f"global_temp.{table[2:]}":
             rows.write.insertInto(name)
-        if sees_views:
-            rows.write.insertInto(table[2:])
-        else:
-            self.fails_with("is a temporary view", rows.write.insertInto, table[2:])
-        self.assertEqual(self.sql(f"SELECT * FROM {plain}"), [(0, 1)] * (3 + sees_views))
+        self.assertEqual(self.sql(f"SELECT * FROM {plain}"), [(0, 1)] * 4)
         rows.write.insertInto(table)
         self.assert_both_read(table, [(0, 1), (0, 1), (8, 2)])
         self.fails_with("TABLE_OR_VIEW_NOT_FOUND", rows.write.insertInto, "absent")

@@ -1,5 +1,6 @@
 package skep.spark;
 
+import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.sql.SparkSession;
@@ -64,9 +65,20 @@ final class InsertIntoRoute {
     RENAMED.remove();
     UNQUALIFIED.remove();
     if (unqualified && SparkSession.active().sessionState().catalog().isTempView(Plans.seq(Arrays.asList(table.name())))) {
-      throw SkepException.notSupported(table.name() + " is a temporary view; name the table with its database, or set "
-          + "spark.sql.extensions=skep.spark.SkepExtensions to insert through the view");
+      removeDatabase(table);
     }
     return renamed;
+  }
+
+  /** Spark has put the current database before the name of a temporary view, and would look for a table. */
+  private static void removeDatabase(Identifier view) {
+    try {
+      Field namespace = view.getClass().getDeclaredField("namespace");
+      namespace.setAccessible(true);
+      namespace.set(view, new String[0]);
+    } catch (ReflectiveOperationException error) {
+      throw SkepException.notSupported(view.name() + " is a temporary view; set spark.sql.extensions=skep.spark.SkepExtensions "
+          + "to insert through it");
+    }
   }
 }

@@ -81,7 +81,7 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
   public Table loadTable(Identifier name) throws NoSuchTableException {
     boolean routed = InsertIntoRoute.end(name);
     Definition table = server.find(name);
-    if (routed && table == null && name.namespace().length == 1) {
+    if (routed && table == null && name.namespace().length <= 1) {
       return new V1Table(null);  // for any such table, insertInto starts again in its usual way
     }
     if (table != null) {
