@@ -1,6 +1,7 @@
 #include "client/cli/repeat.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -36,6 +37,21 @@ absl::Status RepeatEvery(Run& run,
     while (!io.interrupted && io.clock.MonoNow() < due)
       io.clock.SleepUntil(std::min(due, io.clock.MonoNow() + std::chrono::milliseconds(50)), {});
   }
+  return absl::OkStatus();
+}
+
+Waiter::Waiter(Run& run, std::string state)
+    : run_(run), state_(std::move(state)), began_(run.io().clock.MonoNow()) {}
+
+absl::Status Waiter::operator()(const std::string& what) {
+  using std::chrono::milliseconds;
+  Clock& clock = run_.io().clock;
+  const auto waited = std::chrono::duration_cast<milliseconds>(clock.MonoNow() - began_);
+  if (waited > run_.global().timeout.value_or(milliseconds::max()))
+    return absl::DeadlineExceededError(state_ + "; run this again. It was waiting for " + what);
+  if (waited > milliseconds(1000) && std::exchange(awaited_, what) != what)
+    run_.Say("waiting for " + what);
+  clock.SleepFor(std::clamp(waited / 10, milliseconds(100), milliseconds(10'000)));
   return absl::OkStatus();
 }
 

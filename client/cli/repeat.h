@@ -20,4 +20,20 @@ absl::Status RepeatEvery(Run& run,
                          const std::function<absl::Status()>& once,
                          const std::function<bool(const absl::Status&)>& may_pass);
 
+// Pauses between looks at work that the daemon does, for longer as time passes, and says what it
+// waits for. After --timeout it fails with a message that begins with `state`.
+class Waiter {
+ public:
+  // `run` must outlive this.
+  Waiter(Run& run, std::string state);
+
+  absl::Status operator()(const std::string& what);
+
+ private:
+  Run& run_;
+  std::string state_;
+  MonoTime began_;
+  std::string awaited_;
+};
+
 }  // namespace skep::cli

@@ -17,6 +17,7 @@
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/repeat.h"
 #include "client/iceberg/copies.h"
 #include "client/session/readable_tables.h"
 #include "client/session/table_wire.h"
@@ -86,8 +87,7 @@ class EraseJob {
     for (const client::TableInfo& table : tables_) {
       SKEP_ASSIGN_OR_RETURN(
           const client::ErasedFiles files,
-          client::EraseDeletedRows(
-              session_, run_.io().fs, table.name, std::bind_front(&EraseJob::Wait, this)));
+          client::EraseDeletedRows(session_, run_.io().fs, table.name, std::ref(wait_)));
       AddToReport(table, files);
     }
     SKEP_ASSIGN_OR_RETURN(const int64_t left, CountMatches());
@@ -261,19 +261,6 @@ class EraseJob {
                            : Query("FROM " + SqlNameOf(table.name) + inserts).status();
   }
 
-  absl::Status Wait(const std::string& what) {
-    using std::chrono::milliseconds;
-    Clock& clock = run_.io().clock;
-    const auto waited = std::chrono::duration_cast<milliseconds>(clock.MonoNow() - began_);
-    if (waited > run_.global().timeout.value_or(milliseconds::max()))
-      return absl::DeadlineExceededError(
-          "the rows are deleted, but not yet erased; run this again. It was waiting for " + what);
-    if (waited > milliseconds(1000) && std::exchange(awaited_, what) != what)
-      run_.Say("waiting for " + what);
-    clock.SleepFor(std::clamp(waited / 10, milliseconds(100), milliseconds(10'000)));
-    return absl::OkStatus();
-  }
-
   absl::StatusOr<std::vector<std::string>> FindCopies() {
     std::vector<std::string> copies = not_reached_;
     bool sees_all = true;
@@ -312,14 +299,13 @@ class EraseJob {
   client::Session& session_;
   sql::Connection& connection_;
   const std::string condition_;
-  const MonoTime began_ = run_.io().clock.MonoNow();
+  Waiter wait_{run_, "the rows are deleted, but not yet erased"};
   v1::GetStatusResponse status_;
   std::vector<client::TableInfo> tables_;  // the table, and then its materialized views
   std::vector<std::string> removed_;
   std::vector<std::string> remaining_;
   std::vector<std::string> may_remain_;  // of a dry run
   std::vector<std::string> not_reached_;
-  std::string awaited_;
 };
 
 }  // namespace
