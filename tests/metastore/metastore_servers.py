@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import select
 import shlex
 import socket
 import socketserver
@@ -70,6 +71,24 @@ def connected(uri: str) -> Iterator[Any]:
 def disconnect() -> None:
     """As a hook of Proxy: closes the connection instead of going on."""
     raise TTransportException(TTransportException.END_OF_FILE, "closed by the test")
+
+
+class Relay(socketserver.ThreadingTCPServer):
+    """Passes connections on to `port`. While it `is_cut`, it ends each one that sends anything."""
+
+    daemon_threads = True
+
+    def __init__(self, port: int = 0) -> None:
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.port, self.is_cut = port, False
+
+    def passes(self, _data: bytes) -> bool:
+        return not self.is_cut
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as server:
+            while (data := (source := select.select([request, server], [], [])[0][0]).recv(1 << 16)) and self.passes(data):
+                (server if source is request else request).sendall(data)
 
 
 class Proxy(socketserver.ThreadingTCPServer):

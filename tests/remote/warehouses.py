@@ -46,6 +46,12 @@ class S3Warehouse:
                     "--user", f"{self.env['AWS_ACCESS_KEY_ID']}:{self.env['AWS_SECRET_ACCESS_KEY']}", *options,
                     f"{self.env['AWS_ENDPOINT_URL']}/{BUCKET}{target}", data=data)
 
+    def hadoop_settings(self) -> dict[str, str]:
+        options = {"endpoint": self.env["AWS_ENDPOINT_URL"], "endpoint.region": self.env["AWS_REGION"], "path.style.access": "true",
+                   "access.key": self.env["AWS_ACCESS_KEY_ID"], "secret.key": self.env["AWS_SECRET_ACCESS_KEY"],
+                   "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"}
+        return {f"fs.s3a.{name}": value for name, value in options.items()}
+
     def put(self, uri: str, data: bytes) -> None:
         self.request(quote(path_of(uri)), "--request", "PUT", "--data-binary", "@-", data=data)
 

@@ -56,11 +56,7 @@ class S3:
     def storage_settings(self):
         (hadoop,) = Path(pyspark.__file__).parent.glob("jars/hadoop-client-api-*.jar")
         jars = self.enterContext(real_server("s3a", SKEP_HADOOP_VERSION=hadoop.stem.rsplit("-", 1)[1]))["SKEP_TEST_S3A"]
-        env = self.warehouse.env
-        options = {"endpoint": env["AWS_ENDPOINT_URL"], "endpoint.region": env["AWS_REGION"], "path.style.access": "true",
-                   "access.key": env["AWS_ACCESS_KEY_ID"], "secret.key": env["AWS_SECRET_ACCESS_KEY"],
-                   "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"}
-        return {"spark.driver.extraClassPath": jars} | {f"spark.hadoop.fs.s3a.{name}": value for name, value in options.items()}
+        return {"spark.driver.extraClassPath": jars} | {f"spark.hadoop.{name}": value for name, value in self.warehouse.hadoop_settings().items()}
 
 
 class OnS3(S3, Statements):

@@ -1,35 +1,27 @@
 """Trino lists a table's partitions before it opens its transaction. Skep and Hive's metastore show the same."""
 
-import contextlib
-import select
-import socket
-import socketserver
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from metastore_servers import running
+from metastore_servers import Relay, running
 from thrift_client import EndpointTest
 from trino_client import run_statement
 
 
-class Relay(socketserver.ThreadingTCPServer):
-    """Passes connections on to `port`. Once `holding` is set, the next open_txns waits for `released`."""
-
-    daemon_threads = True
+class HoldingRelay(Relay):
+    """Once `holding` is set, the next open_txns waits for `released`."""
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
-        self.port, self.holding = 0, False
+        super().__init__()
+        self.holding = False
         self.held, self.released = threading.Event(), threading.Event()
 
-    def finish_request(self, request, client_address):
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port)) as server:
-            while data := (source := select.select([request, server], [], [])[0][0]).recv(1 << 16):
-                if self.holding and b"open_txns" in data:
-                    self.holding = False
-                    self.held.set()
-                    self.released.wait()
-                (server if source is request else request).sendall(data)
+    def passes(self, data):
+        if self.holding and b"open_txns" in data:
+            self.holding = False
+            self.held.set()
+            self.released.wait()
+        return True
 
 
 class Order(EndpointTest):
@@ -70,7 +62,7 @@ class Order(EndpointTest):
             run_statement(self.url, f"INSERT INTO {schema}.{name} VALUES (0, 'new')")
 
     def test_an_insert_in_between_is_seen_without_its_new_partition(self):
-        self.relay = self.enterContext(Relay())
+        self.relay = self.enterContext(HoldingRelay())
         threading.Thread(target=self.relay.serve_forever).start()
         self.addCleanup(self.relay.shutdown)
         hive = self.enterContext(running("metastore"))["SKEP_TEST_METASTORE"]
