@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <vector>
 
 #include "skep/table.h"
@@ -16,6 +17,7 @@ struct TableInfo : TableRow {
   bool temporary = false;                          // known only to one SQL connection
   RootMarker root_marker = {};                     // known only in a transaction
   bool outside_roots = false;                      // likewise; only of a transactional table
+  std::chrono::milliseconds stale_by{0};           // likewise; only of a replica in place
 
   bool is_materialized_view() const { return view && view->materialized; }
   bool partitioned() const { return !schema.partition_columns.empty(); }

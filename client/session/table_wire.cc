@@ -99,6 +99,7 @@ absl::StatusOr<TableInfo> TableInfoFromProto(const v1::Table& from) {
   info.trino.enabled = from.trino_readers();
   info.root_marker = wire::FromProto(from.root_marker());
   info.outside_roots = from.outside_roots();
+  info.stale_by = std::chrono::milliseconds(from.stale_ms());
   for (const v1::TableName& name : from.materialized_views())
     info.materialized_views.push_back({name.database(), name.table()});
   return info;

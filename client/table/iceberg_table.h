@@ -11,6 +11,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/in_place_replica.h"
 
 namespace skep::client {
 
@@ -40,6 +41,12 @@ inline absl::Status RefuseToReadIceberg(const TableInfo& table) {
 
 // For Iceberg tables and Hive's materialized views. Errors: kOperationNotAllowed.
 inline absl::Status RefuseToChangeForeign(const TableInfo& table) {
+  if (IsInPlaceReplica(table.properties)) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     "cannot change " + table.name.ToString() +
+                         ": it is a read-only replica of a table in Hive; do that in Hive",
+                     {{"table", table.name.ToString()}, {"operation", "write"}});
+  }
   if (!IsIcebergTable(table)) return RefuseToChangeHiveView(table);
   return MakeError(ErrorReason::kOperationNotAllowed,
                    table.name.ToString() +

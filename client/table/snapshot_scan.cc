@@ -12,6 +12,7 @@
 #include "client/table/table_partitions.h"
 #include "client/table/unfinished_writes.h"
 #include "client/table/warehouse_check.h"
+#include "storage/base/quantities.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
@@ -121,6 +122,11 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   SKEP_RETURN_IF_ERROR(CheckRootsOfPartitions(*core_, fs_, partitions_));
   if (on_warning_ && table_.kind == TableKind::kExternal)
     WarnOfForeignLog(fs_, table_, on_warning_);
+  if (on_warning_ && table_.stale_by.count() > 0) {
+    on_warning_(fmt::format("{} is as Hive had it {} ago; run `skepctl replicate --metastore`",
+                            name.ToString(),
+                            FormatSpan(table_.stale_by)));
+  }
   // Hive's newest partitions are no strays.
   if (!on_warning_ || !options.partition.empty() || IsInPlaceReplica(table_.properties))
     return absl::OkStatus();

@@ -46,6 +46,7 @@ Daemon::Daemon(const Settings& settings,
   facts_.store_id = store_->id();
   facts_.warehouse_roots = settings.warehouse.roots;
   facts_.txn_timeout = settings.txn.timeout;
+  facts_.max_replica_lag = settings.monitor.max_replica_lag;
 }
 
 Daemon::StartResult Daemon::Start() {

@@ -125,7 +125,7 @@ void DirectoryDesk::AuditTable(TableName table,
           state::State& state, state::Now, state::Unit&) -> absl::StatusOr<AuditRequest> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, table, partition));
         const TableId id = facts.table.id;
-        if (!IsTransactional(facts.table.kind) || IsInPlaceReplica(facts.table.properties))
+        if (!ManagesDirectory(facts.table))
           return AuditRequest{.table = id};
         // The store may be the wrong one, so its view of the directories means nothing.
         SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(id));

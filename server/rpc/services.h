@@ -32,6 +32,7 @@ struct ServerFacts {
   std::vector<std::string> warehouse_roots;  // normalised
   std::vector<std::string> endpoints;        // filled in once they are bound
   std::chrono::milliseconds txn_timeout{0};
+  std::chrono::milliseconds max_replica_lag{0};
   bool initiator = false;
   int64_t workers = 0;
   bool cleaner = false;

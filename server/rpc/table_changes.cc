@@ -19,6 +19,7 @@
 #include "storage/fs/move_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/in_place_replica.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_walk.h"
 
@@ -255,7 +256,9 @@ void AnswerInspection(const Registration& change, const duties::RegisterScanResu
                      .location = change->command.location,
                      .schema = found.schema,
                      .properties = found.properties,
-                     .next_write_id = found.highest_write_id.Next()};
+                     .next_write_id = found.highest_write_id.Next(),
+                     .adopted_txn_bound = found.adopted_txn_bound,
+                     .adopted_aborted_txns = found.adopted_aborted_txns};
   v1::InspectTableResponse response;
   wire::ToProto(state::TableInfo{row, std::ssize(found.partitions)}, response.mutable_table());
   for (const std::string& note : findings.notes) response.add_notes(wire::WireText(note));
@@ -265,8 +268,12 @@ void AnswerInspection(const Registration& change, const duties::RegisterScanResu
 void Inspect(const Registration& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now, state::Unit&) {
+        // A promotion asks about the replica that has the name and the location.
+        const auto& definition = change->scan.definition;
         change->reserved =
-            state.catalog().CheckFree(change->command.name, change->command.location);
+            definition && definition->properties.contains(kFollowedMetastoreProperty)
+                ? absl::OkStatus()
+                : state.catalog().CheckFree(change->command.name, change->command.location);
         RecallAbortedWrites(state, change);
       },
       [change](const absl::Status& status) {

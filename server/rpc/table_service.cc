@@ -12,9 +12,11 @@
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
+#include "server/state/replicas/replicas.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/in_place_replica.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -80,7 +82,12 @@ absl::Status Get(const Dependencies& d,
                      {{"what", "partition storage"}});
   }
   wire::ToProto(info, response->mutable_table());
-  if (request.txn_id() != 0) AddRootOfTable(d, info.row, response->mutable_table());
+  if (request.txn_id() == 0) return absl::OkStatus();
+  AddRootOfTable(d, info.row, response->mutable_table());
+  if (IsInPlaceReplica(info.row.properties) && info.row.kind != TableKind::kView) {
+    const auto lag = context.state.replicas().LagOf(info.row, context.now.wall);
+    if (lag > d.facts.max_replica_lag) response->mutable_table()->set_stale_ms(lag.count());
+  }
   return absl::OkStatus();
 }
 

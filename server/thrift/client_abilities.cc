@@ -36,6 +36,7 @@ int8_t AccessTypeOf(const TableRow& table, const std::vector<std::string>& proce
   if (table.kind == TableKind::kView)
     return has("HIVESQL") || has("CONNECTORREAD") ? kReadOnly : kNone;
   if (table.kind == TableKind::kExternal) {
+    if (IsReplica(table)) return kReadOnly;
     // An engine that does not know Hive's hash would put rows into the wrong buckets.
     if (table.schema.bucketing.bucketed()) return has("HIVEBUCKET2") ? kReadWrite : kReadOnly;
     return has("EXTREAD") && has("EXTWRITE") ? kReadWrite : has("EXTREAD") ? kReadOnly : kNone;

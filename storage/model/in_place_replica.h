@@ -15,8 +15,16 @@ inline constexpr char kFollowedMetastoreProperty[] = "_meta.skep.replica.metasto
 // The source's store in a ReplicaSource, since a metastore has no id.
 inline constexpr uint64_t kFollowedStore = 1;
 
+// In the error of a commit of replicas: the name of the one that is refused.
+inline constexpr char kRefusedReplicaKey[] = "replica";
+
 inline bool IsInPlaceReplica(const Properties& properties) {
   return properties.contains(kFollowedMetastoreProperty) && properties.contains(kReplicaProperty);
+}
+
+// Whether Skep checks, cleans and purges the table's directory.
+inline bool ManagesDirectory(const TableRow& table) {
+  return IsTransactional(table.kind) && !IsInPlaceReplica(table.properties);
 }
 
 }  // namespace skep

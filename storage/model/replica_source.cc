@@ -6,6 +6,7 @@
 
 #include "storage/base/text.h"
 #include "storage/model/attachment_keys.h"
+#include "storage/model/in_place_replica.h"
 
 namespace skep {
 
@@ -51,7 +52,8 @@ std::string AdviceOnReplicas(const std::vector<std::string>& endpoints) {
 }
 
 std::optional<ReplicaSource> SourceOfReplica(const TableRow& table) {
-  if (table.kind == TableKind::kExternal || table.properties.empty()) return std::nullopt;
+  if (table.kind == TableKind::kExternal && !IsInPlaceReplica(table.properties))
+    return std::nullopt;
   const auto found = table.properties.find(kReplicaProperty);
   return found == table.properties.end() ? std::nullopt : ReplicaSource::Parse(found->second);
 }

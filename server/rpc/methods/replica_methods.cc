@@ -28,6 +28,10 @@ absl::Status ReadReplicaPartitions(const v1::ReplicaChange& from, ReplicaChange&
                                  wire::ChecksumsFromProto(partition.files()),
                                  WriteId(partition.replaced_up_to()),
                                  partition.dropped()});
+    if (!partition.has_storage()) continue;
+    SKEP_ASSIGN_OR_RETURN(StoredPartition stored,
+                          wire::FromProto(partition.storage(), "partitions.storage"));
+    change.partitions.back().storage = std::move(stored.storage);
   }
   return absl::OkStatus();
 }
@@ -46,9 +50,10 @@ absl::Status ReadReplicaUpdate(const Dependencies& d,
   if (properties.contains(kFollowedMetastoreProperty))
     properties[kReplicaProperty] = ReplicaSource{kFollowedStore}.ToString();
   const std::string& location = change.definition.location;
-  if (change.table.is_none() && IsTransactional(change.definition.kind) &&
+  const bool promotes = change.kind == ReplicaChange::Kind::kPromote;
+  if ((change.table.is_none() || promotes) && IsTransactional(change.definition.kind) &&
       (fs::NormalizeLocation(location).value_or("") != location ||
-       (!IsInPlaceReplica(properties) &&
+       ((promotes || !IsInPlaceReplica(properties)) &&
         !fs::IsInsideAny(d.facts.warehouse_roots, fs::ParentPath(location))))) {
     return MakeError(ErrorReason::kLocationNotAllowed,
                      fs::PrintableLocation(location) + " is not a directory below a warehouse root",
@@ -81,6 +86,8 @@ struct PendingReplicas {
     } else {
       return wire::BadField("changes.kind", "missing, unknown or out of place");
     }
+    if (change.kind != ReplicaChange::Kind::kDrop && from.has_definition())
+      SKEP_RETURN_IF_ERROR(ReadReplicaUpdate(d, from, change));
     return wire::CheckId("changes.table_id", from.table_id());
   }
 };
@@ -113,7 +120,10 @@ absl::Status CommitReplicas(const Dependencies& d,
   }
   const loop::Reach reach = d.reach_of(context.call.call.peer(), state);
   for (const ReplicaChange& change : known.changes) {
-    if (change.table.is_none() && change.definition.kind != TableKind::kView)
+    const bool takes_files =
+        change.table.is_none() ||
+        (change.kind == ReplicaChange::Kind::kPromote && !change.definition.location.empty());
+    if (takes_files && change.definition.kind != TableKind::kView)
       SKEP_RETURN_IF_ERROR(reach.CheckFiles(change.definition.location, "create a replica at"));
   }
   return state.replicas().CommitReplicas(txn, known.changes, context.now, context.unit);

@@ -97,7 +97,7 @@ void AddRootOfTable(const Dependencies& d, const TableRow& table, v1::Table* to)
   if (d.roots == nullptr) return;
   if (const duties::RootIdentity* identity = d.roots->Find(table.location))
     wire::ToProto(identity->marker(), to->mutable_root_marker());
-  to->set_outside_roots(IsTransactional(table.kind) && !IsInPlaceReplica(table.properties) &&
+  to->set_outside_roots(ManagesDirectory(table) &&
                         !fs::IsInsideAny(d.facts.warehouse_roots, table.location));
 }
 

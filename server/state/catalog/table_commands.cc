@@ -241,8 +241,9 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   const bool visible = !row.uncommitted();
   if (visible) row.created_seq = unit.seq();
   AbsorbLegacyProperties(row);
-  row.properties.erase(kReplicaProperty);  // as from the export of a replica
-  row.properties.erase(kReplicaRunProperty);
+  // The export of a replica has these.
+  std::erase_if(row.properties,
+                [](const auto& one) { return one.first.starts_with(kReplicaProperty); });
   const TableId id = row.id;
   const bool registered = how == Added::kRegistered;
   const IdSet inherited = !IsTransactional(row.kind) ? IdSet() : retired.Inherit(row, unit);

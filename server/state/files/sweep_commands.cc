@@ -14,8 +14,7 @@ std::vector<SweepTarget> Files::SweepTargets() const {
   std::vector<SweepTarget> targets;
   for (const auto& [name, id] : s.registry.names()) {
     const TableRow& table = *s.registry.Find(id);
-    if (!IsTransactional(table.kind) || table.uncommitted() || IsInPlaceReplica(table.properties))
-      continue;
+    if (!ManagesDirectory(table) || table.uncommitted()) continue;
     targets.push_back({.id = id,
                        .name = name,
                        .location = table.location,

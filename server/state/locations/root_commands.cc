@@ -85,9 +85,7 @@ std::vector<TableName> Locations::TablesOutside(const std::vector<std::string>& 
   for (const auto& [name, id] : impl_->registry.names()) {
     const TableRow& table = *impl_->registry.Find(id);
     const auto holds_it = [&](const std::string& root) { return IsInside(table.location, root); };
-    if (IsTransactional(table.kind) && !IsInPlaceReplica(table.properties) &&
-        std::ranges::none_of(roots, holds_it))
-      outside.push_back(name);
+    if (ManagesDirectory(table) && std::ranges::none_of(roots, holds_it)) outside.push_back(name);
   }
   return outside;
 }

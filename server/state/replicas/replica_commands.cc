@@ -12,6 +12,7 @@
 #include "server/state/errors.h"
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
+#include "server/state/replicas/in_place.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/attachment_keys.h"
@@ -51,6 +52,17 @@ absl::Status CheckIdsGoOn(const State::Impl& s, const TableRow& table, const Val
                      "copied again");
 }
 
+bool ChangesOwner(const ReplicaChange& change) {
+  return change.kind != ChangeKind::kUpdate && IsInPlaceReplica(change.definition.properties);
+}
+
+absl::Status NamingReplica(const absl::Status& status, const TableName& replica) {
+  if (status.ok()) return status;
+  ErrorMetadata metadata = MetadataOf(status);
+  metadata[kRefusedReplicaKey] = replica.ToString();
+  return MakeError(ReasonOf(status), MessageOf(status), std::move(metadata));
+}
+
 // Checks all changes of one commit before any is applied.
 class ReplicaChecker {
  public:
@@ -61,7 +73,13 @@ class ReplicaChecker {
       if (!change.table.is_none()) SKEP_RETURN_IF_ERROR(CheckExisting(change));
     }
     for (const ReplicaChange& change : changes) {
-      if (change.kind == ChangeKind::kUpdate) SKEP_RETURN_IF_ERROR(CheckUpdate(change));
+      if (change.kind == ChangeKind::kUpdate)
+        SKEP_RETURN_IF_ERROR(NamingReplica(CheckUpdate(change), change.definition.name));
+    }
+    // Only now are the directories of all new transactional tables known.
+    for (const ReplicaChange& change : changes) {
+      if (change.kind == ChangeKind::kUpdate && change.definition.kind == TableKind::kExternal)
+        SKEP_RETURN_IF_ERROR(NamingReplica(CheckExternalLocations(change), change.definition.name));
     }
     return absl::OkStatus();
   }
@@ -72,9 +90,12 @@ class ReplicaChecker {
     if (table == nullptr || IsReplica(*table) == (change.kind == ChangeKind::kDemote))
       return ReplicaHasChanged(txn_.id, "with id " + change.table.ToString());
     if (!tables_.insert(table->id).second) return InvalidField("changes", "a table is named twice");
-    if (change.kind == ChangeKind::kDemote) return CheckDemotion(*table);
-    if (change.kind == ChangeKind::kPromote && IsInPlaceReplica(table->properties))
+    if (ChangesOwner(change)) {
+      SKEP_RETURN_IF_ERROR(CheckChangeOfOwner(s_, *table, change));
+    } else if (change.kind == ChangeKind::kPromote && IsInPlaceReplica(table->properties)) {
       return CheckNotReplica(*table, "promote");
+    }
+    if (change.kind == ChangeKind::kDemote) return CheckDemotion(*table, change);
     if (change.kind == ChangeKind::kDrop) dropped_.insert(table->id);
     const std::set<Write> writes = {{table->id, "", WriteOp::kUpdate}};
     if (DecideCommit(writes, s_.marks, txn_.snapshot_seq))
@@ -83,11 +104,12 @@ class ReplicaChecker {
     return s_.CheckNotSuspended(table->id);
   }
 
-  absl::Status CheckDemotion(const TableRow& table) const {
+  absl::Status CheckDemotion(const TableRow& table, const ReplicaChange& change) const {
     const auto refuse = [&](const char* why) {
       return TableMayNot(table.name, "make a replica of", why);
     };
-    if (table.kind == TableKind::kExternal) return refuse("it is external");
+    if (table.kind == TableKind::kExternal && !ChangesOwner(change))
+      return refuse("it is external");
     if (!s_.HoldsTable(txn_.id, {}, table.name, LockKind::kExclusive))
       return refuse("the transaction does not hold EXCLUSIVE on it");
     if (!s_.write_ids.OpenOf(table.id).empty())
@@ -106,8 +128,9 @@ class ReplicaChecker {
     if (change.write_ids.high > kMaxForeignId) return InvalidField("write_ids", "are too large");
     for (const ReplicaChange::Partition& partition : change.partitions) {
       SKEP_ASSIGN_OR_RETURN(const std::string name, CanonicalPartition(wanted, partition.name));
+      const bool is_external = wanted.kind == TableKind::kExternal && !name.empty();
       if (name != partition.name || (partition.dropped && name.empty()) ||
-          !IsTransactional(wanted.kind))
+          !(IsTransactional(wanted.kind) || is_external))
         return InvalidField("partitions", "\"" + partition.name + "\" does not fit its table");
     }
     return change.table.is_none() ? CheckNew(wanted) : CheckKept(change);
@@ -115,32 +138,30 @@ class ReplicaChecker {
 
   absl::Status CheckNew(const TableRow& wanted) {
     if (!IsTransactional(wanted.kind)) return absl::OkStatus();
-    if (FindOverlap(locations_, wanted.location) != locations_.end())
-      return InvalidField("changes", "two tables would share " + wanted.location);
-    locations_.emplace(wanted.location, wanted.name);
     SKEP_RETURN_IF_ERROR(s_.CheckRootOf(wanted.location));
-    absl::Status free = s_.registry.CheckLocation(wanted.name, wanted.location, /*external=*/false);
-    const bool may_share =
-        !free.ok() && IsInPlaceReplica(wanted.properties) && HasOnlyFormerReplicas(wanted.location);
-    return may_share ? absl::OkStatus() : free;
+    SKEP_RETURN_IF_ERROR(CheckLocation(wanted, wanted.location));
+    locations_.emplace(wanted.location, wanted.name);
+    return absl::OkStatus();
   }
 
-  // Hive reuses the directory of a dropped table at once. The readers of the former replica then
-  // miss its files.
-  bool HasOnlyFormerReplicas(const std::string& location) const {
-    const auto is_in_way = [&](const TableRow& table, bool is_dropped) {
-      const bool overlaps =
-          IsInside(table.location, location) || IsInside(location, table.location);
-      return overlaps && !table.location.empty() &&
-             !(is_dropped && IsInPlaceReplica(table.properties));
-    };
-    for (const auto& [name, id] : s_.registry.names()) {
-      if (is_in_way(*s_.registry.Find(id), dropped_.contains(id))) return false;
+  absl::Status CheckExternalLocations(const ReplicaChange& change) const {
+    for (const ReplicaChange::Partition& partition : change.partitions) {
+      if (!partition.storage.location.empty())
+        SKEP_RETURN_IF_ERROR(CheckLocation(change.definition, partition.storage.location));
     }
-    return std::ranges::none_of(s_.registry.dropped(), [&](const auto& entry) {
-      const TableRow* const former = s_.registry.RowOfDropped(entry.first);
-      return former != nullptr && is_in_way(*former, /*is_dropped=*/true);
-    });
+    return CheckLocation(change.definition, change.definition.location);
+  }
+
+  absl::Status CheckLocation(const TableRow& table, const std::string& location) const {
+    if (const auto other = FindOverlap(locations_, location); other != locations_.end())
+      return InvalidField(
+          "changes",
+          table.name.ToString() + " and " + other->second.ToString() + " would share " + location);
+    absl::Status free =
+        s_.registry.CheckLocation(table.name, location, table.kind == TableKind::kExternal);
+    const bool may_share = !free.ok() && IsInPlaceReplica(table.properties) &&
+                           HasOnlyFormerReplicas(s_, location, dropped_);
+    return may_share ? absl::OkStatus() : free;
   }
 
   absl::Status CheckKept(const ReplicaChange& change) const {
@@ -171,6 +192,10 @@ class ReplicaCommit {
   void Apply(const std::vector<ReplicaChange>& changes) {
     // Names are given up first, because tables may have exchanged them.
     for (const ReplicaChange& change : changes) {
+      if (ChangesOwner(change)) {
+        ChangeOwner(s_, change, now_, unit_);
+        continue;
+      }
       if (change.kind == ChangeKind::kDrop) Drop(change.table);
       if (change.kind == ChangeKind::kPromote) Promote(change.table);
       if (change.kind == ChangeKind::kDemote)
@@ -272,7 +297,7 @@ class ReplicaCommit {
     row.schema = wanted.schema;
     row.properties = wanted.properties;
     const bool in_place = IsInPlaceReplica(row.properties);
-    if (in_place && IsTransactional(row.kind)) LeaveToHive(row);
+    if (in_place) LeaveToHive(row);
     row.constraints = wanted.constraints;
     row.view = wanted.view;
     // Those versions are the source's, so a materialized view counts as outdated here.
@@ -280,34 +305,18 @@ class ReplicaCommit {
     s_.ReplaceTable(std::move(row), now_, unit_);
     s_.attachments.Apply(id, change.attachments, unit_);
     if (IsTransactional(wanted.kind)) {
-      if (in_place) ForgetDroppedPartitions(id);
+      // Until then, their records make older snapshots miss the files instead of reading no rows.
+      if (in_place) ForgetDroppedPartitions(s_, id, s_.live.OldestOr(s_.published), unit_);
       for (const ReplicaChange::Partition& partition : change.partitions) {
         if (in_place && !partition.dropped) s_.files.ErasePartition(id, partition.name, unit_);
         AddFiles(id, partition);
       }
       FollowWriteIds(id, change);
+    } else {
+      FollowExternalPartitions(s_, id, change, unit_);
     }
     s_.marks.Record(id, "", WriteOp::kUpdate, unit_.seq(), txn_.id);
     return id;
-  }
-
-  // NO_CLEANUP also binds an earlier release that opens this store. Each recorded output of Hive's
-  // compactor is committed, whatever its transaction's id means here.
-  static void LeaveToHive(TableRow& row) {
-    std::erase_if(row.properties,
-                  [](const auto& one) { return AsciiEqualsIgnoreCase(one.first, "NO_CLEANUP"); });
-    row.properties["NO_CLEANUP"] = "true";
-    row.adopted_txn_bound = TxnId(kMaxForeignId);
-  }
-
-  // Until then, their records make older snapshots miss the files instead of reading no rows.
-  void ForgetDroppedPartitions(TableId id) {
-    const CommitSeq oldest = s_.live.OldestOr(s_.published);
-    for (const auto& [partition, seq] : Registry::PartitionMap(s_.registry.DroppedPartitions(id))) {
-      if (seq > oldest) continue;
-      s_.registry.ForgetPartition(id, partition, unit_);
-      s_.files.ErasePartition(id, partition, unit_);
-    }
   }
 
   void AddFiles(TableId id, const ReplicaChange::Partition& partition) {

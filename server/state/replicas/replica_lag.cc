@@ -23,20 +23,23 @@ void Replicas::NoteReplicaRound(uint64_t store, const TableName& name, Timestamp
   impl_->attachments.Set(kReplicaRoundKey, ReplicaRoundName(store, name), time, unit);
 }
 
-std::vector<ReplicaLag> Replicas::ReplicaLags(Timestamp now) const {
+std::chrono::milliseconds Replicas::LagOf(const TableRow& replica, Timestamp now) const {
   const Impl& s = *impl_;
+  const uint64_t store = SourceOfReplica(replica).value_or(ReplicaSource()).store;
+  const std::optional<Timestamp> round = std::max(
+      s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(store, replica.name)),
+      s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(store, {replica.name.database, ""})));
+  // Release 0.4.0 notes no rounds, which leaves the time of the last change.
+  const Timestamp current =
+      round ? *round : s.history.OldestTime(replica.id, Timestamp::max(), replica.create_time);
+  return now - std::min(current, now);
+}
+
+std::vector<ReplicaLag> Replicas::ReplicaLags(Timestamp now) const {
   std::vector<ReplicaLag> lags;
-  for (const auto& [name, id] : s.registry.names()) {
-    const TableRow& table = *s.registry.Find(id);
-    const std::optional<ReplicaSource> source = SourceOfReplica(table);
-    if (!source || !IsTransactional(table.kind)) continue;
-    const std::optional<Timestamp> round = std::max(
-        s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(source->store, name)),
-        s.attachments.Get(kReplicaRoundKey, ReplicaRoundName(source->store, {name.database, ""})));
-    // Release 0.4.0 notes no rounds, which leaves the time of the last change.
-    const Timestamp current =
-        round ? *round : s.history.OldestTime(id, Timestamp::max(), table.create_time);
-    lags.push_back({name, now - std::min(current, now)});
+  for (const auto& [name, id] : impl_->registry.names()) {
+    const TableRow& table = *impl_->registry.Find(id);
+    if (IsReplica(table) && IsTransactional(table.kind)) lags.push_back({name, LagOf(table, now)});
   }
   return lags;
 }

@@ -20,6 +20,7 @@ struct ReplicaChange {
     FileChecksums checksums = {};
     WriteId replaced_up_to = {};
     bool dropped = false;
+    PartitionStorage storage = {};
   };
 
   Kind kind = Kind::kUpdate;
@@ -54,6 +55,7 @@ class Replicas {
   std::map<int64_t, TxnId> NoteReplication(int64_t run, Unit& unit);
   // At a target (replica_lag.cc). A `name` with an empty table stands for its database.
   void NoteReplicaRound(uint64_t store, const TableName& name, Timestamp time, Unit& unit);
+  std::chrono::milliseconds LagOf(const TableRow& replica, Timestamp now) const;
   std::vector<ReplicaLag> ReplicaLags(Timestamp now) const;
 
  private:

@@ -69,9 +69,7 @@ void State::Impl::SchedulePurge(TableId id, bool trash, Unit& unit) {
 
 void State::Impl::KeepForUndrop(TableId id, Now now, Unit& unit) {
   const TableRow& table = *registry.RowOfDropped(id);
-  if (!IsTransactional(table.kind) || IsInPlaceReplica(table.properties) ||
-      RetentionOf(table).trash.count() == 0)
-    return;
+  if (!ManagesDirectory(table) || RetentionOf(table).trash.count() == 0) return;
   attachments.Apply(id, {{"", kTrashAttachment, ""}}, unit);  // of an earlier drop
   DroppedTableRow row = *registry.Dropped(id);
   row.trash_time = now.wall;
@@ -168,8 +166,7 @@ int64_t Trash::PendingPurges() const {
   int64_t count = std::ranges::count_if(registry.dropped(),
                                         [](const auto& entry) { return entry.second.purge; });
   for (const auto& [name, id] : registry.names()) {
-    if (!IsInPlaceReplica(registry.Find(id)->properties))
-      count += std::ssize(registry.DroppedPartitions(id));
+    if (ManagesDirectory(*registry.Find(id))) count += std::ssize(registry.DroppedPartitions(id));
   }
   return count;
 }

@@ -1,0 +1,128 @@
+#include "server/state/replicas/in_place.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/state/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/held_properties.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/model/in_place_replica.h"
+
+namespace skep::state {
+namespace {
+
+bool HasUnfinishedWork(const State::Impl& s, TableId table) {
+  return !s.registry.DroppedPartitions(table).empty() ||
+         std::ranges::any_of(s.queue.OfTable(table), [&](CompactionId id) {
+           const CompactionState state = s.queue.Find(id)->state;
+           return state == CompactionState::kWorking || state == CompactionState::kReadyForCleaning;
+         });
+}
+
+void TakeFromHive(State::Impl& s, TableRow& row, const TableRow& found, Unit& unit) {
+  std::erase_if(row.properties,
+                [](const auto& one) { return one.first.starts_with(kReplicaProperty); });
+  HoldDeletingProperties(row.name, row.properties);
+  if (!IsTransactional(row.kind)) return;
+  ForgetDroppedPartitions(s, row.id, unit.seq(), unit);
+  row.adopted_txn_bound = found.adopted_txn_bound;
+  row.adopted_aborted_txns = found.adopted_aborted_txns;
+  s.txns.Skip(row.adopted_txn_bound, unit);
+  s.changes.Record(row.id, ChangeLog::kEveryPartition, unit.seq());
+  s.changes.Record(row.id, "", unit.seq());
+}
+
+}  // namespace
+
+bool HasOnlyFormerReplicas(const State::Impl& s,
+                           const std::string& location,
+                           const std::set<TableId>& dropping) {
+  const auto is_in_way = [&](const TableRow& table, bool is_dropped) {
+    const bool overlaps = IsInside(table.location, location) || IsInside(location, table.location);
+    return overlaps && !table.location.empty() &&
+           !(is_dropped && IsInPlaceReplica(table.properties));
+  };
+  for (const auto& [name, id] : s.registry.names()) {
+    if (is_in_way(*s.registry.Find(id), dropping.contains(id))) return false;
+  }
+  return std::ranges::none_of(s.registry.dropped(), [&](const auto& entry) {
+    const TableRow* const former = s.registry.RowOfDropped(entry.first);
+    return former != nullptr && is_in_way(*former, /*is_dropped=*/true);
+  });
+}
+
+// The properties also bind an earlier release. Each recorded output of Hive's compactor is
+// committed, whatever its transaction's id means here.
+void LeaveToHive(TableRow& row) {
+  std::erase_if(row.properties, [](const auto& one) {
+    return AsciiEqualsIgnoreCase(one.first, "NO_CLEANUP") ||
+           AsciiEqualsIgnoreCase(one.first, kPurgeProperty);
+  });
+  if (!IsTransactional(row.kind)) return;
+  row.properties["NO_CLEANUP"] = "true";
+  row.adopted_txn_bound = TxnId(kMaxForeignId);
+  row.adopted_aborted_txns.clear();
+}
+
+void ForgetDroppedPartitions(State::Impl& s, TableId id, CommitSeq up_to, Unit& unit) {
+  for (const auto& [partition, seq] : Registry::PartitionMap(s.registry.DroppedPartitions(id))) {
+    if (seq > up_to) continue;
+    s.registry.ForgetPartition(id, partition, unit);
+    s.files.ErasePartition(id, partition, unit);
+  }
+}
+
+void FollowExternalPartitions(State::Impl& s, TableId id, const ReplicaChange& change, Unit& unit) {
+  for (const ReplicaChange::Partition& partition : change.partitions) {
+    if (!partition.dropped) {
+      s.registry.SetStorage(id, partition.name, partition.storage, unit);
+    } else if (s.registry.HasPartition(id, partition.name)) {
+      s.registry.ForgetPartition(id, partition.name, unit);
+      s.attachments.EraseAll(id, partition.name, unit);
+    }
+  }
+}
+
+absl::Status CheckChangeOfOwner(const State::Impl& s,
+                                const TableRow& table,
+                                const ReplicaChange& change) {
+  const TableRow& given = change.definition;
+  const bool promotes = change.kind == ReplicaChange::Kind::kPromote;
+  if (given.kind != table.kind || given.location != table.location ||
+      IsInPlaceReplica(table.properties) != promotes)
+    return InvalidField("definition",
+                        table.name.ToString() + " is another kind of table, or elsewhere");
+  if (!IsTransactional(table.kind)) return absl::OkStatus();
+  if (given.adopted_txn_bound.value() >= kMaxForeignId ||
+      !std::ranges::is_sorted(given.adopted_aborted_txns))
+    return InvalidField("definition", "its adopted transactions are too large or out of order");
+  const char* const operation = promotes ? "promote" : "hand back";
+  if (!s.write_ids.OpenOf(table.id).empty())
+    return TableMayNot(table.name, operation, "it has an open write; try again after that");
+  if (!promotes && given.next_write_id != table.next_write_id)
+    return TableMayNot(table.name, operation, "it has just given out a write id; try again");
+  if (!promotes && HasUnfinishedWork(s, table.id))
+    return TableMayNot(
+        table.name, operation, "it is being compacted or cleaned; try again after that");
+  return s.CheckNotDamaged(table.id);
+}
+
+void ChangeOwner(State::Impl& s, const ReplicaChange& change, Now now, Unit& unit) {
+  TableRow row = *s.registry.Find(change.table);
+  row.properties = change.definition.properties;
+  if (change.kind == ReplicaChange::Kind::kPromote) {
+    TakeFromHive(s, row, change.definition, unit);
+  } else {
+    for (const CompactionId compaction : s.queue.OfTable(row.id)) s.queue.Erase(compaction, unit);
+    LeaveToHive(row);
+  }
+  s.ReplaceTable(row, now, unit);
+  s.attachments.Apply(row.id, change.attachments, unit);
+  // An older snapshot would choose files by the other owner's rules.
+  s.registry.Alter(row.id, row.name, row.schema.columns, unit);
+  if (IsTransactional(row.kind)) s.history.Restart(row.id, now.wall, unit.effects());
+}
+
+}  // namespace skep::state
