@@ -253,12 +253,13 @@ struct Replicate {
   std::string target;
   Credentials credentials;            // for the target, where they differ
   std::string every;                  // empty: once
-  hive::ConnectionOptions metastore;  // the source, in place of a target
+  hive::ConnectionOptions metastore;  // in place of a target
 };
 struct Failback : Replicate {};
 struct Promote {
   std::vector<std::string> tables;
   bool abandon_failback = false;
+  hive::ConnectionOptions metastore;
 };
 struct ReadSplits {
   bool row_ids = false;

@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <utility>
 
+#include "client/metastore/hive_snapshot.h"
 #include "client/session/session_impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/user_name.h"
@@ -16,7 +19,34 @@ namespace {
 constexpr std::chrono::seconds kHoldHeartbeat{2};
 constexpr std::chrono::hours kLongestHold{1};
 
+template <class Request>
+Request SignedRequest() {
+  Request request;
+  request.__set_user(UserName(::geteuid()));
+  request.__set_hostname("skepctl");
+  request.__set_agentInfo("skepctl replicate");
+  return request;
+}
+
+hive::LockComponent ReadLockOn(const hive::CompactionEntry& entry) {
+  hive::LockComponent lock;
+  lock.type = hive::LockType::SHARED_READ;
+  lock.level = entry.partitionname.empty() ? hive::LockLevel::TABLE : hive::LockLevel::PARTITION;
+  lock.dbname = entry.dbname;
+  lock.__set_tablename(entry.tablename);
+  if (!entry.partitionname.empty()) lock.__set_partitionname(entry.partitionname);
+  lock.__set_operationType(hive::DataOperationType::SELECT);
+  return lock;
+}
+
 }  // namespace
+
+absl::StatusOr<TxnId> OpenReadOnlyTxn(hive::MetastoreClient& metastore) {
+  auto request = SignedRequest<hive::OpenTxnRequest>();
+  request.__set_num_txns(1);
+  request.__set_txn_type(hive::TxnType::READ_ONLY);
+  return metastore.OpenTxn(request);
+}
 
 CleanerHold::~CleanerHold() {
   for (const Hold& hold : holds_) Release(hold);
@@ -27,14 +57,53 @@ absl::Status CleanerHold::BeginRound() {
     Release(holds_.back());
     holds_.pop_back();
   }
-  hive::OpenTxnRequest request;
-  request.__set_num_txns(1);
-  request.__set_user(UserName(::geteuid()));
-  request.__set_hostname("skepctl");
-  request.__set_agentInfo("skepctl replicate");
-  request.__set_txn_type(hive::TxnType::READ_ONLY);
-  SKEP_ASSIGN_OR_RETURN(const TxnId txn, metastore_.OpenTxn(request));
+  SKEP_ASSIGN_OR_RETURN(takes_locks_, IsHive3(metastore_));
+  SKEP_ASSIGN_OR_RETURN(const TxnId txn, OpenReadOnlyTxn(metastore_));
   holds_.push_back({txn, session_.impl().clock().MonoNow()});
+  if (takes_locks_) LockCompactedPartitions().IgnoreError();  // at worst, a read starts again
+  return absl::OkStatus();
+}
+
+absl::Status CleanerHold::LockCompactedPartitions() {
+  constexpr size_t kMostLocks = 1000;
+  constexpr int kRestFactor = 20;  // the reply has the history of all tables
+  const MonoTime began = session_.impl().clock().MonoNow();
+  SKEP_ASSIGN_OR_RETURN(auto entries, metastore_.AllCompactions());
+  next_locking_ = began + kRestFactor * (session_.impl().clock().MonoNow() - began);
+  std::erase_if(entries, [&](const hive::CompactionEntry& entry) {
+    return !tables_.Contains(TableOf(entry)) || !IsUnfinished(entry);
+  });
+  entries.resize(std::min(entries.size(), kMostLocks));
+  for (Hold& hold : holds_) {
+    auto request = SignedRequest<hive::LockRequest>();
+    request.__set_txnid(hold.txn.value());
+    for (const hive::CompactionEntry& entry : entries) {
+      if (hold.compactions.insert(entry.id).second) request.component.push_back(ReadLockOn(entry));
+    }
+    // The cleaner also waits for a lock that has not been granted.
+    if (!request.component.empty()) SKEP_RETURN_IF_ERROR(metastore_.Lock(request).status());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CleanerHold::YieldToWriters() {
+  if (std::ranges::all_of(holds_, [](const Hold& hold) { return hold.compactions.empty(); }))
+    return absl::OkStatus();
+  std::set<int64_t> awaited;
+  std::multimap<TxnId, int64_t> locks_by_txn;
+  for (const std::string& database : tables_.Databases()) {
+    SKEP_ASSIGN_OR_RETURN(const auto locks, metastore_.LocksIn(database));
+    for (const hive::ShowLocksResponseElement& lock : locks) {
+      locks_by_txn.emplace(TxnId(lock.txnid), lock.lockid);
+      if (lock.state == hive::LockState::WAITING) awaited.insert(lock.blockedByExtId);
+    }
+  }
+  const bool is_in_way = std::ranges::any_of(locks_by_txn, [&](const auto& lock) {
+    return awaited.contains(lock.second) && std::ranges::count(holds_, lock.first, &Hold::txn) > 0;
+  });
+  if (!is_in_way) return absl::OkStatus();
+  // The writer would wait for the others next.
+  for (const Hold& hold : std::exchange(holds_, {})) Release(hold);
   return absl::OkStatus();
 }
 
@@ -77,6 +146,9 @@ void CleanerHold::Poll() {
     Release(hold);
     return true;
   });
+  // The next call tries these again.
+  YieldToWriters().IgnoreError();
+  if (takes_locks_ && now >= next_locking_) LockCompactedPartitions().IgnoreError();
 }
 
 }  // namespace skep::client

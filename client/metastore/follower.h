@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,6 +10,7 @@
 
 #include "client/catalog/replica/replication.h"
 #include "client/metastore/cleaner_hold.h"
+#include "client/metastore/follow_plan.h"
 
 namespace skep::client {
 
@@ -29,6 +32,7 @@ class MetastoreFollower {
 
  private:
   absl::StatusOr<std::vector<ReplicatedTable>> Attempt();
+  absl::Status ForgetAlteredPartitions(HiveSnapshot& hive);
 
   Session& session_;
   fs::FileSystem& fs_;
@@ -37,6 +41,9 @@ class MetastoreFollower {
   hive::MetastoreClient metastore_;
   CleanerHold hold_;
   std::optional<MonoTime> listed_all_;
+  std::map<TableName, ListedTable> listed_;
+  TableName next_turn_;  // whose partitions are read again next
+  int64_t credit_ = 0;   // how many may be read
 };
 
 }  // namespace skep::client

@@ -1,17 +1,19 @@
 #include "client/metastore/hive_snapshot.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "client/metastore/all_write_ids.h"
+#include "client/metastore/fence.h"
+#include "client/metastore/table_import.h"
 #include "proto/hive/partition_codec.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/for_each.h"
@@ -31,10 +33,6 @@ bool HasOutput(const hive::CompactionEntry& entry) {
   return entry.state == hive::kStateReady || entry.state == hive::kStateSucceeded;
 }
 
-TableName TableOf(const hive::CompactionEntry& entry) {
-  return {AsciiLower(entry.dbname), AsciiLower(entry.tablename)};
-}
-
 absl::StatusOr<FileSizes> SelectFiles(fs::FileSystem& fs,
                                       const std::string& directory,
                                       const HiveTable& table,
@@ -44,12 +42,33 @@ absl::StatusOr<FileSizes> SelectFiles(fs::FileSystem& fs,
   if (absl::IsNotFound(listing.status()) && absl::IsNotFound(fs.Stat(directory).status()))
     return FileSizes();
   SKEP_RETURN_IF_ERROR(listing.status());
+  for (const acid::AcidDir& dir : listing->dirs) {
+    if (table.fence.empty() || dir.name.max_write_id <= table.write_ids.ids.high) continue;
+    return absl::FailedPreconditionError(
+        fmt::format("{} was written after Hive's table was fenced. If Skep's store is from before "
+                    "the promotion, drop the replica, and use `skepctl register table`",
+                    Printable(fs::JoinPath(directory, dir.name.name))));
+  }
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(*listing, table.write_ids, {txns}));
   return table::ListDataFiles(fs, directory, selection, table.catalog.row.kind);
 }
 
 }  // namespace
+
+absl::StatusOr<bool> IsHive3(hive::MetastoreClient& metastore) {
+  SKEP_ASSIGN_OR_RETURN(const std::string version, metastore.Version());
+  return version.starts_with("3.");
+}
+
+TableName TableOf(const hive::CompactionEntry& entry) {
+  return {AsciiLower(entry.dbname), AsciiLower(entry.tablename)};
+}
+
+bool IsUnfinished(const hive::CompactionEntry& entry) {
+  return entry.state == hive::kStateInitiated || entry.state == hive::kStateWorking ||
+         entry.state == hive::kStateReady;
+}
 
 bool HiveSnapshot::IsUnfollowable(const absl::Status& error) {
   switch (ReasonOf(error)) {
@@ -65,13 +84,11 @@ bool HiveSnapshot::IsUnfollowable(const absl::Status& error) {
   }
 }
 
-absl::StatusOr<HiveTable> HiveSnapshot::ReadTable(const TableName& name) {
-  SKEP_ASSIGN_OR_RETURN(const hive::Table source, metastore_.GetTable(name));
-  HiveTable table{.identity = fmt::format("{}/{}", source.id, source.createTime)};
-  SKEP_ASSIGN_OR_RETURN(table.catalog, hive::ToCatalog(source));
+absl::StatusOr<HiveTable> HiveSnapshot::ReadTable(const hive::Table& source) {
+  HiveTable table{.identity = fmt::format("{}/{}", source.id, source.createTime),
+                  .fence = OwnerOfFence(source)};
+  SKEP_ASSIGN_OR_RETURN(table.catalog, DefinitionToImport(source));
   TableRow& row = table.catalog.row;
-  if (row.kind == TableKind::kExternal)
-    return MakeError(ErrorReason::kNotSupported, "it is not transactional");
   if (IsTransactional(row.kind)) {
     SKEP_ASSIGN_OR_RETURN(row.location, fs::NormalizeLocation(row.location));
   }
@@ -79,8 +96,8 @@ absl::StatusOr<HiveTable> HiveSnapshot::ReadTable(const TableName& name) {
   v1::Table sent;
   wire::ToProto(row, &sent);
   SKEP_RETURN_IF_ERROR(wire::FromProto(sent).status());
-  if (IsTransactional(row.kind) && !row.schema.partition_columns.empty()) {
-    SKEP_ASSIGN_OR_RETURN(table.partition_names, metastore_.ListPartitionNames(name));
+  if (!row.schema.partition_columns.empty()) {
+    SKEP_ASSIGN_OR_RETURN(table.partition_names, metastore_.ListPartitionNames(row.name));
     std::ranges::sort(table.partition_names);
   }
   // Hive 3 truncates a table without a write id, but changes its parameters.
@@ -111,24 +128,32 @@ absl::Status HiveSnapshot::ReadWriteIds() {
   return absl::OkStatus();
 }
 
-absl::Status HiveSnapshot::Take(const TableChoice& choice) {
-  for (const std::string& database : choice.Databases()) {
-    SKEP_ASSIGN_OR_RETURN(const std::vector<TableName> names, metastore_.ListTables(database));
-    for (const TableName& name : names) {
-      if (!choice.Contains(name)) continue;
-      SKEP_RETURN_IF_ERROR(poll_());
-      absl::StatusOr<HiveTable> table = ReadTable(name);
-      if (table.ok()) {
-        tables_.emplace(name, *std::move(table));
-      } else if (IsUnfollowable(table.status())) {
-        skipped_.emplace(name, MessageOf(table.status()));
-      } else if (ReasonOf(table.status()) == ErrorReason::kNoSuchTable) {
-        return ChangedDuringRound(name, "dropped or renamed");
-      } else {
-        return table.status();
-      }
+absl::Status HiveSnapshot::ReadDatabase(const std::string& database, const TableChoice& choice) {
+  SKEP_ASSIGN_OR_RETURN(std::vector<TableName> names, metastore_.ListTables(database));
+  std::erase_if(names, [&](const TableName& name) { return !choice.Contains(name); });
+  SKEP_ASSIGN_OR_RETURN(const std::vector<hive::Table> sources, metastore_.GetTables(names));
+  if (sources.size() != names.size())
+    return ChangedDuringRound({database, "*"}, "dropped or renamed one of");
+  for (const hive::Table& source : sources) {
+    SKEP_RETURN_IF_ERROR(poll_());
+    const TableName name{database, AsciiLower(source.tableName)};
+    absl::StatusOr<HiveTable> table = ReadTable(source);
+    if (table.ok()) {
+      tables_.emplace(name, *std::move(table));
+    } else if (IsUnfollowable(table.status())) {
+      skipped_.emplace(name, MessageOf(table.status()));
+    } else if (ReasonOf(metastore_.GetTable(name).status()) == ErrorReason::kNoSuchTable) {
+      return ChangedDuringRound(name, "dropped or renamed");
+    } else {
+      return table.status();
     }
   }
+  return absl::OkStatus();
+}
+
+absl::Status HiveSnapshot::Take(const TableChoice& choice) {
+  for (const std::string& database : choice.Databases())
+    SKEP_RETURN_IF_ERROR(ReadDatabase(database, choice));
   SKEP_ASSIGN_OR_RETURN(const auto compactions, metastore_.AllCompactions());
   SKEP_RETURN_IF_ERROR(ReadWriteIds());
   for (const hive::CompactionEntry& entry : compactions) {
@@ -144,22 +169,35 @@ absl::Status HiveSnapshot::Take(const TableChoice& choice) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListPartitions(
-    fs::FileSystem& fs, const HiveTable& table) {
+absl::StatusOr<HivePartitions> HiveSnapshot::ReadPartitions(const HiveTable& table) {
   const TableRow& row = table.catalog.row;
-  std::vector<std::string> names;
+  HivePartitions all;
   if (row.schema.partition_columns.empty()) {
-    names.emplace_back();
-  } else {
-    hive::PartitionCodec codec(table.catalog, [](const std::string&) { return std::string(); });
-    SKEP_RETURN_IF_ERROR(
-        metastore_.ForEachPartition(row.name, [&](const hive::Partition& source) -> absl::Status {
-          Attachments unused;
-          SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, unused));
-          names.push_back(std::move(partition.name));
-          return poll_();
-        }));
+    if (IsTransactional(row.kind)) all.storage[""];
+    return all;
   }
+  hive::PartitionCodec codec(table.catalog, [](const std::string&) { return std::string(); });
+  const auto add = [&](const hive::Partition& source) -> absl::Status {
+    Attachments fields;
+    SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, fields));
+    std::string& location = partition.storage.location;
+    if (!location.empty()) {
+      SKEP_ASSIGN_OR_RETURN(location, fs::NormalizeExternalLocation(location));
+    }
+    if (location == PartitionDirectory(row.location, partition.name)) location.clear();
+    all.digest += Crc32c(partition.name + location + fields.back().value);
+    all.storage.emplace(std::move(partition.name), std::move(partition.storage));
+    return poll_();
+  };
+  absl::Status read = metastore_.ForEachPartition(row.name, add);
+  if (read.ok()) return all;
+  SKEP_RETURN_IF_ERROR(CheckUnaltered(table));  // a rename moves the partitions
+  return read;
+}
+
+absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListDirectories(
+    fs::FileSystem& fs, const HiveTable& table, const std::vector<std::string>& names) {
+  const TableRow& row = table.catalog.row;
   // An unmounted warehouse must not look empty. On S3 an empty table has no directory.
   if (const absl::Status found = fs.Stat(row.location).status();
       !found.ok() && !(row.location.starts_with("s3") && absl::IsNotFound(found))) {
@@ -185,17 +223,37 @@ absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListPartitions(
   return all;
 }
 
-absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListFiles(fs::FileSystem& fs,
-                                                                         const HiveTable& table) {
+absl::Status HiveSnapshot::CheckUnaltered(const HiveTable& table) {
   const TableRow& row = table.catalog.row;
-  auto files = ListPartitions(fs, table);
-  const absl::StatusOr<HiveTable> now = ReadTable(row.name);
+  const absl::StatusOr<hive::Table> source = metastore_.GetTable(row.name);
+  const absl::StatusOr<HiveTable> now = source.ok() ? ReadTable(*source) : source.status();
   if (!now.ok() && ReasonOf(now.status()) != ErrorReason::kNoSuchTable) return now.status();
   if (!now.ok() || now->identity != table.identity || now->catalog.row.location != row.location ||
       now->catalog.row.schema != row.schema ||
       !std::ranges::includes(now->partition_names, table.partition_names))
     return ChangedDuringRound(row.name, "altered");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListFiles(
+    fs::FileSystem& fs, const HiveTable& table, const HivePartitions& partitions) {
+  auto files = ListDirectories(
+      fs, table, Transformed(partitions.storage, [](const auto& one) { return one.first; }));
+  SKEP_RETURN_IF_ERROR(CheckUnaltered(table));
+  // The cleaner may remove a directory while it is listed.
+  if (absl::IsNotFound(files.status()))
+    return ChangedDuringRound(table.catalog.row.name, "removed files of");
   return files;
+}
+
+absl::Status HiveSnapshot::CheckNotBeingTruncated(const TableName& table) {
+  SKEP_ASSIGN_OR_RETURN(const auto locks, metastore_.LocksIn(table.database));
+  for (const hive::ShowLocksResponseElement& lock : locks) {
+    if (lock.tablename == table.table && lock.type == hive::LockType::EXCLUSIVE &&
+        lock.state == hive::LockState::ACQUIRED)
+      return ChangedDuringRound(table, "truncated");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status HiveSnapshot::CheckNotCleaned(const std::set<TableName>& tables) {

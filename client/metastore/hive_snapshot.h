@@ -19,12 +19,19 @@
 namespace skep::client {
 
 struct HiveTable {
-  hive::CatalogTable catalog;                     // a transactional table or a view
+  hive::CatalogTable catalog;
   std::string identity;                           // differs for a table that was created again
+  std::string fence = {};                         // its owner, if it has one
   std::vector<std::string> partition_names = {};  // sorted
   WriteIdSnapshot write_ids = {};
   // Changes with all that the metastore shows of the definition, the rows and their files.
   std::string digest = {};
+};
+
+struct HivePartitions {
+  // Of an unpartitioned table: the empty name, if it is transactional.
+  std::map<std::string, PartitionStorage> storage;
+  uint32_t digest = 0;  // changes with their locations, formats and parameters
 };
 
 // Thread-compatible.
@@ -42,10 +49,17 @@ class HiveSnapshot {
   // The other tables, and why they cannot be followed.
   const std::map<TableName, std::string>& skipped() const { return skipped_; }
 
+  const TxnSnapshot& txns() const { return txns_; }
+
+  absl::StatusOr<HivePartitions> ReadPartitions(const HiveTable& table);
   // The files that the snapshot selects, by partition. Errors: kSnapshotTooOld if the table has
   // changed in a way that the snapshot does not cover; those for which IsUnfollowable holds.
   absl::StatusOr<std::map<std::string, FileSizes>> ListFiles(fs::FileSystem& fs,
-                                                             const HiveTable& table);
+                                                             const HiveTable& table,
+                                                             const HivePartitions& partitions);
+  // Hive 3 empties one partition after another, and only its lock shows that. Errors:
+  // kSnapshotTooOld.
+  absl::Status CheckNotBeingTruncated(const TableName& table);
   // After ListFiles of these tables. Errors: kSnapshotTooOld if Hive's cleaner may have removed
   // files that the snapshot selects.
   absl::Status CheckNotCleaned(const std::set<TableName>& tables);
@@ -54,10 +68,12 @@ class HiveSnapshot {
   static bool IsUnfollowable(const absl::Status& error);
 
  private:
-  absl::StatusOr<HiveTable> ReadTable(const TableName& name);
+  absl::StatusOr<HiveTable> ReadTable(const hive::Table& source);
+  absl::Status ReadDatabase(const std::string& database, const TableChoice& choice);
   absl::Status ReadWriteIds();
-  absl::StatusOr<std::map<std::string, FileSizes>> ListPartitions(fs::FileSystem& fs,
-                                                                  const HiveTable& table);
+  absl::Status CheckUnaltered(const HiveTable& table);
+  absl::StatusOr<std::map<std::string, FileSizes>> ListDirectories(
+      fs::FileSystem& fs, const HiveTable& table, const std::vector<std::string>& names);
 
   hive::MetastoreClient& metastore_;
   const Poll& poll_;
@@ -66,5 +82,12 @@ class HiveSnapshot {
   TxnSnapshot txns_;
   std::set<int64_t> compactions_;  // whose outputs the snapshot sees
 };
+
+// Hive 3 cannot read the names of Hive 4's compactions, and its cleaner waits only for locks.
+absl::StatusOr<bool> IsHive3(hive::MetastoreClient& metastore);
+
+TableName TableOf(const hive::CompactionEntry& entry);
+// Whether it has yet to be run or cleaned.
+bool IsUnfinished(const hive::CompactionEntry& entry);
 
 }  // namespace skep::client

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/catalog/warehouse_layout.h"
+#include "client/metastore/fence.h"
 #include "client/metastore/table_import.h"
 #include "client/session/session_impl.h"
 #include "proto/hive/attachments.h"
@@ -97,19 +98,15 @@ class MetastoreImport {
   absl::Status ReadTable(const TableName& name, ImportedTable& entry) {
     SKEP_ASSIGN_OR_RETURN(const hive::Table source, metastore_.GetTable(name));
     entry.location = PathOfLocation(source.sd.location);
-    absl::StatusOr<hive::CatalogTable> table = hive::ToCatalog(source);
+    absl::StatusOr<hive::CatalogTable> table = DefinitionToImport(source);
+    if (!OwnerOfFence(source).empty() && !registered_.contains(name))
+      table = MakeError(ErrorReason::kNotSupported, "it has moved to a Skep server");
     if (ReasonOf(table.status()) == ErrorReason::kNotSupported) {
       entry.outcome = Outcome::kSkipped;
       entry.reason = MessageOf(table.status());
       return absl::OkStatus();
     }
     SKEP_RETURN_IF_ERROR(table.status());
-    if (source.tableType == "MANAGED_TABLE" && WasTranslated(table->row))
-      table->row.properties[hive::kImportedManagedProperty] = "true";
-    if (!table->row.location.empty()) {
-      SKEP_ASSIGN_OR_RETURN(table->row.location,
-                            fs::NormalizeExternalLocation(table->row.location));
-    }
     pending_.push_back({{session_, metastore_, *std::move(table), dry_run_}, &entry});
     return absl::OkStatus();
   }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "client/metastore/all_write_ids.h"
+#include "client/metastore/fence.h"
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
@@ -17,6 +18,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/hive/hive_view.h"
@@ -29,7 +31,6 @@
 namespace skep::client {
 namespace {
 
-constexpr char kUnfinishedKey[] = "import.unfinished";
 constexpr size_t kPartitionsPerCall = 200;
 constexpr size_t kBytesPerCall = 1 << 20;
 
@@ -54,8 +55,21 @@ void NoteUnlistedPartitions(const TableRow& table,
 
 }  // namespace
 
+absl::StatusOr<hive::CatalogTable> DefinitionToImport(const hive::Table& source) {
+  const hive::Table unfenced = WithFence(source, "");
+  SKEP_ASSIGN_OR_RETURN(hive::CatalogTable table, hive::ToCatalog(unfenced));
+  TableRow& row = table.row;
+  if (unfenced.tableType == "MANAGED_TABLE" && WasTranslated(row))
+    row.properties[hive::kImportedManagedProperty] = "true";
+  if (!row.location.empty()) {
+    SKEP_ASSIGN_OR_RETURN(row.location, fs::NormalizeExternalLocation(row.location));
+  }
+  return table;
+}
+
 absl::StatusOr<bool> TableImport::IsUnfinished() {
-  SKEP_ASSIGN_OR_RETURN(const auto marks, GetAttachedValues(session_, row().name, kUnfinishedKey));
+  SKEP_ASSIGN_OR_RETURN(const auto marks,
+                        GetAttachedValues(session_, row().name, kUnfinishedImportKey));
   return !marks.empty();
 }
 
@@ -93,7 +107,8 @@ absl::Status TableImport::AddLists(v1::RegisterTableRequest& request) {
 
 absl::StatusOr<RegisteredTable> TableImport::Define() {
   v1::CreateTableRequest create = wire::RequestToCreate(row());
-  wire::ToProto({table_.attachment(), {"", kUnfinishedKey, "1"}}, create.mutable_attachments());
+  wire::ToProto({table_.attachment(), {"", kUnfinishedImportKey, "1"}},
+                create.mutable_attachments());
   if (IsTransactional(row().kind)) {
     v1::InspectTableRequest inspect;
     v1::RegisterTableRequest& request = *inspect.mutable_request() =
@@ -218,6 +233,6 @@ absl::Status TableImport::CopyConstraints(bool foreign_keys) {
   return absl::OkStatus();
 }
 
-absl::Status TableImport::Finish() { return Attach({{"", kUnfinishedKey, ""}}); }
+absl::Status TableImport::Finish() { return Attach({{"", kUnfinishedImportKey, ""}}); }
 
 }  // namespace skep::client

@@ -17,6 +17,12 @@ class RegisterTableRequest;
 
 namespace skep::client {
 
+// The attachment of a table whose partitions' fields, statistics or constraints are still to come.
+inline constexpr char kUnfinishedImportKey[] = "import.unfinished";
+
+// Looks through a fence. Errors: those of hive::ToCatalog, and of a bad location.
+absl::StatusOr<hive::CatalogTable> DefinitionToImport(const hive::Table& source);
+
 // Copies one table or view with its partitions, statistics and constraints. That takes several
 // calls, so the table is marked until the last, and an import that was cut short can go on. A dry
 // run reads and checks all that it can, and changes nothing.

@@ -39,6 +39,8 @@ class MockMetastore:
         self.writers: dict[str, list[int]] = {}  # each table's transactions, by write id - 1
         self.entries: dict[int, Any] = {}
         self.requests: dict[int, Any] = {}
+        self.constraints: dict[str, Any] = {}
+        self.grants: list[Any] = []
 
     def getVersion(self) -> str:
         return "4.0.1"
@@ -71,18 +73,33 @@ class MockMetastore:
         self.last_table_id += 1
         self.tables[name].id = self.last_table_id
 
+    def create_table_with_constraints(self, table: Any, *constraints: Any) -> None:
+        self.create_table(table)
+        self.constraints[f"{table.dbName}.{table.tableName}"] = hive.SQLAllTableConstraints(*constraints)
+
+    def alter_table_with_environment_context(self, database: str, name: str, table: Any, _context: Any) -> None:
+        former, now = f"{database}.{name}", f"{table.dbName}.{table.tableName}"
+        self.tables[former] = deepcopy(table)
+        for by_name in self.tables, self.partitions, self.writers, self.constraints:
+            if former in by_name:
+                by_name[now] = by_name.pop(former)
+        for grant in self.list_privileges(hive.HiveObjectRef(database, name)):
+            grant.hiveObject.objectName = table.tableName
+
     def drop_table(self, database: str, name: str, delete: bool) -> None:
+        """Without `delete`, the write ids stay for the next table of that name."""
         table = self.tables.pop(f"{database}.{name}")
-        self.writers.pop(f"{database}.{name}", None)
         self.entries = {i: e for i, e in self.entries.items() if (e.dbname, e.tablename) != (database, name)}
         if delete:
+            self.writers.pop(f"{database}.{name}", None)
+        if delete and ("EXTERNAL" not in table.parameters or "external.table.purge" in table.parameters):
             shutil.rmtree(Path(table.sd.location.removeprefix("file:")))
 
     def get_all_tables(self, database: str) -> list[str]:
         return [table.tableName for table in self.tables.values() if table.dbName == database]
 
-    def get_all_table_constraints(self, _request: Any) -> Any:
-        return hive.AllTableConstraintsResponse(hive.SQLAllTableConstraints())
+    def get_all_table_constraints(self, request: Any) -> Any:
+        return hive.AllTableConstraintsResponse(self.constraints.get(f"{request.dbName}.{request.tblName}", hive.SQLAllTableConstraints()))
 
     def get_table_statistics_req(self, _request: Any) -> Any:
         return hive.TableStatsResult([])
@@ -99,7 +116,13 @@ class MockMetastore:
     def get_role_names(self) -> list[str]:
         return ["admin", "public"]
 
-    def list_privileges(self, _object: Any) -> list[Any]:
+    def grant_privileges(self, bag: Any) -> bool:
+        self.grants += bag.privileges
+        return True
+
+    def list_privileges(self, of: Any) -> list[Any]:
+        if of.dbName:
+            return [one for one in self.grants if (one.hiveObject.dbName, one.hiveObject.objectName) == (of.dbName, of.objectName)]
         return [hive.HiveObjectPrivilege("admin", hive.PrivilegeGrantInfo(grantor="admin"))]
 
     def get_all_resource_plans(self, _request: Any) -> Any:
@@ -119,6 +142,17 @@ class MockMetastore:
         if name not in self.tables:
             raise hive.NoSuchObjectException(f"{name} table not found")
         return hive.GetTableResult(self.tables[name])
+
+    def get_table_objects_by_name_req(self, request: Any) -> Any:
+        return hive.TableList([one for one in self.tables.values() if one.dbName == request.dbName and one.tableName in request.tblNames])
+
+    def add_partitions(self, partitions: list[Any]) -> int:
+        for partition in partitions:
+            self.add_partition(partition)
+        return len(partitions)
+
+    def drop_partition(self, database: str, table: str, values: list[str], _delete: bool) -> bool:
+        return bool(self.partitions[f"{database}.{table}"].pop(f"p={values[0]}"))
 
     def add_partition(self, partition: Any) -> None:
         self.partitions[f"{partition.dbName}.{partition.tableName}"][f"p={partition.values[0]}"] = partition
@@ -144,6 +178,11 @@ class MockMetastore:
         self.locks[request.txnid] = mine
         return hive.LockResponse(request.txnid, hive.LockState.WAITING if blocked else hive.LockState.ACQUIRED)
 
+    def show_locks(self, request: Any) -> Any:
+        return hive.ShowLocksResponse([
+            hive.ShowLocksResponseElement(txn, one.dbname, one.tablename, one.partitionname, hive.LockState.ACQUIRED, one.type, txn, 0, 0, "test", "localhost")
+            for txn, one in self.locks.items() if self.txns[txn] == "open" and one.dbname == request.dbname])
+
     def heartbeat(self, request: Any) -> None:
         if self.txns[request.txnid] == "aborted":
             raise hive.TxnAbortedException(f"Transaction txnid:{request.txnid} already aborted")
@@ -168,6 +207,12 @@ class MockMetastore:
         writers = self.writers.setdefault(f"{request.dbName}.{request.tableName}", [])
         writers += request.txnIds
         return hive.AllocateTableWriteIdsResponse([hive.TxnToWriteId(writers[-1], len(writers))])
+
+    def repl_tbl_writeid_state(self, request: Any) -> None:
+        self.writers.setdefault(f"{request.dbName}.{request.tableName}", [0] * int(request.validWriteIdlist.split(":")[1]))
+
+    def seed_txn_id(self, request: Any) -> None:
+        self.txns += ["committed"] * (request.seedTxnId - len(self.txns))
 
     def recorded_writers(self, name: str) -> dict[int, int]:
         """By write id: those that Hive's housekeeping would have kept, had it just run with no other table."""

@@ -30,7 +30,7 @@ class FollowerTest(MetastoreTest):
         process = subprocess.Popen([SKEPCTL, *self.command("--every", "50ms")], env=self.env, stdout=subprocess.DEVNULL,
                                    stderr=self.enterContext(self.log.open("a")))
         self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.addCleanup(process.send_signal, 2)
         self.wait_for_passes("open_txns")
         return process
 
@@ -112,7 +112,7 @@ class Follower(FollowerTest):
                                          viewExpandedText=f"SELECT `t`.`k` FROM `{self.db}`.`t`"))
         self.define("mine")
         self.ctl("sql", f"CREATE DATABASE {self.db}; CREATE TABLE {self.db}.mine (k int) LOCATION '{self.home}/warehouse/mine{self.db}'")
-        self.assertEqual(self.replicate(), {"t": "created", "v": "created", "files": "it is not transactional",
+        self.assertEqual(self.replicate(), {"t": "created", "v": "created", "files": "created",
                                             "mine": "Skep has a table of its own with this name; rename or drop that"})
         shutil.rmtree(self.add_partition("t", "without a directory"))
         self.write("t", self.add_partition("t", "b"))
@@ -121,6 +121,49 @@ class Follower(FollowerTest):
         self.add_partition("t", "elsewhere", self.root / "elsewhere")
         self.assertIn("elsewhere", self.replicate()["t"])
         self.fails("NO_SUCH_TABLE", "read", table)
+
+    def test_an_external_table_follows_and_is_not_changed(self):
+        table = f"{self.db}.x"
+        self.define("x", partitioned=True, stored_as="text", kind="EXTERNAL_TABLE", properties={"EXTERNAL": "TRUE", "external.table.purge": "true"})
+        (self.add_partition("x", "a") / "000000_0").write_text("1|a\n")
+        (self.add_partition("x", "b", self.root / "elsewhere") / "000000_0").write_text("2|b\n")
+        self.replicate()
+        self.assert_rows(table, [{"k": 1, "s": "a", "p": "a"}, {"k": 2, "s": "b", "p": "b"}])
+        self.hms.drop_partition(self.db, "x", ["a"], False)
+        follower = self.follow()
+        self.assert_rows(table, [{"k": 2, "s": "b", "p": "b"}])
+
+        def move():
+            self.hms.drop_partition(self.db, "x", ["b"], False)
+            (self.add_partition("x", "b") / "000000_0").write_text("3|c\n")
+        self.proxy.before["open_txns"] = move
+        wait_for(lambda: self.read(table) == [{"k": 3, "s": "c", "p": "b"}], "the new location")
+        follower.send_signal(2)
+        follower.wait()
+        before = contents(self.root)
+        for statement in ["INSERT INTO $ VALUES (1, 'a', 'b')", "TRUNCATE TABLE $ FORCE", "ALTER TABLE $ ADD PARTITION (p = 'c')", "MSCK REPAIR TABLE $",
+                          "ALTER TABLE $ DROP PARTITION (p = 'b')", "ALTER TABLE $ PARTITION (p = 'b') RENAME TO PARTITION (p = 'c')",
+                          "ALTER TABLE $ RENAME TO y", f"ALTER TABLE $ SET LOCATION '{self.root}/new'", "ALTER TABLE $ SET TBLPROPERTIES ('a' = 'b')",
+                          f"ALTER TABLE $ PARTITION (p = 'b') SET LOCATION '{self.root}/new'"]:
+            self.fails("do that in Hive", "sql", statement.replace("$", table))
+        self.fails("cannot be written", "sql", f"INSERT OVERWRITE DIRECTORY '{self.root}/x/p=b' SELECT 1")
+        self.ctl("sql", f"DROP DATABASE {self.db} CASCADE")
+        self.assertEqual(contents(self.root), before)
+
+    def test_a_table_that_the_server_refuses_does_not_stop_the_others(self):
+        directory = self.filled()
+        self.define("over", kind="EXTERNAL_TABLE", properties={"EXTERNAL": "TRUE"}, location=f"file:{directory}")
+        for _ in range(2):
+            self.assertIn(f"{self.db}.t", self.replicate()["over"])
+            self.assert_rows(f"{self.db}.t", ROWS)
+
+    def test_a_round_lists_only_what_has_changed(self):
+        busy, quiet = self.define("busy"), self.filled("quiet")
+        self.follow()
+        quiet.rename(self.root / "unmounted")
+        self.write("busy", busy)
+        wait_for(lambda: len(self.read(f"{self.db}.busy")) == 2, "the next round")
+        self.assertNotIn("quiet", self.log.read_text())
 
     def test_a_table_that_is_created_again_in_its_directory(self):
         self.filled()
@@ -171,7 +214,7 @@ class InsideARoot(FollowerTest):
                                   ("do that in Hive", "sql", f"ALTER TABLE {table} UNSET TBLPROPERTIES ('NO_CLEANUP')"),
                                   ("do that in Hive", "move", "table", table, self.home / "warehouse/moved"),
                                   ("which keeps none", "sql", f"SHOW HISTORY {table}"), ("compact it there", "erase", table, "--where", "k = 1", "--yes"),
-                                  ("skepctl import", "promote", table, "--yes")]:
+                                  (f"promote '{self.db}.*' --metastore", "promote", table, "--yes")]:
             self.fails(message, *command)
         self.stop_daemon()
         self.start_daemon()
@@ -183,3 +226,12 @@ class InsideARoot(FollowerTest):
         (directory / "delta_0000005_0000005_0000").rmdir()
         self.ctl("import", "--metastore", self.proxy.uri, "--only", self.db)
         self.assert_rows(table, ROWS_WITHOUT_SECOND)
+
+
+class Stale(FollowerTest):
+    daemon_options = (*FollowerTest.daemon_options, "--monitor.max-replica-lag", "1s")
+
+    def test_a_read_of_a_stale_replica_gives_its_age(self):
+        self.filled()
+        self.replicate()
+        wait_for(lambda: "is as Hive had it" in self.try_ctl("sql", f"SELECT count(*) FROM {self.db}.t").stderr, "the warning")

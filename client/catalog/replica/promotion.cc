@@ -82,11 +82,11 @@ absl::Status CheckPromotable(Session& session,
                              const TableInfo& replica,
                              const ReplicationOptions& options) {
   if (IsInPlaceReplica(replica.properties)) {
-    return MakeError(ErrorReason::kNotSupported,
-                     replica.name.ToString() +
-                         " follows a table in Hive, and cannot be promoted; stop Hive's writers, "
-                         "drop the replica, and use `skepctl import --metastore`",
-                     {{"what", "promoting a replica of Hive's"}});
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     replica.name.ToString() + " follows a table in Hive; run `skepctl promote '" +
+                         replica.name.database + ".*' --metastore " +
+                         replica.properties.at(kFollowedMetastoreProperty) + "`",
+                     {{"table", replica.name.ToString()}, {"operation", "promote"}});
   }
   return options.is_failback ? absl::OkStatus() : CheckNotFailingBack(session, replica);
 }

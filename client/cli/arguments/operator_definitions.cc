@@ -101,20 +101,28 @@ void DefineReplicaCommands(const CommandGroup& app) {
   app.Add<Failback>(
       "failback",
       "Hands promoted tables back to their first site, and makes them its replicas again. That "
-      "site's present tables are kept under other names. Run it again to resume.\n\nExample:\n  "
-      "skepctl failback 'sales.*' --endpoint standby:7083 --to main:7083\n",
+      "site's present tables are kept under other names. With --metastore, it hands tables to "
+      "Hive, where they are. Run it again to resume.\n\nExamples:\n"
+      "  skepctl failback 'sales.*' --endpoint standby:7083 --to main:7083\n"
+      "  skepctl failback 'sales.*' --metastore thrift://hive:9083\n",
       [](CLI::App& command, auto& options) {
-        AddTablesAndTarget(command, options, "the first site")->required();
+        auto* to = AddTablesAndTarget(command, options, "the first site");
+        hive::AddConnectionFlags(
+            command, options.metastore, "Hand the tables to this Hive metastore")
+            ->excludes(to);
       });
   app.Add<Promote>(
       "promote",
-      "Makes ordinary tables of replicas, as they are now. It does not need their source."
-      "\n\nExample:\n  skepctl promote 'sales.*' --endpoint standby:7083\n",
+      "Makes ordinary tables of replicas, as they are now. It does not need their source. With "
+      "--metastore, it takes over one database from Hive, which then cannot use it.\n\nExamples:\n"
+      "  skepctl promote 'sales.*' --endpoint standby:7083\n"
+      "  skepctl promote 'sales.*' --metastore thrift://hive:9083\n",
       [](CLI::App& command, auto& options) {
         command.add_option("tables", options.tables, "DB.TABLE or DB.*")->required();
         command.add_flag("--abandon-failback",
                          options.abandon_failback,
                          "although an unfinished failback has yet to bring the last writes");
+        hive::AddConnectionFlags(command, options.metastore, "Take over from this Hive metastore");
       });
 }
 

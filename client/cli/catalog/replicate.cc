@@ -20,10 +20,12 @@
 #include "client/cli/output/human.h"
 #include "client/cli/output/print.h"
 #include "client/cli/repeat.h"
+#include "client/metastore/cutover.h"
 #include "client/metastore/follower.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
@@ -169,6 +171,51 @@ void WarnOfHolds(Run& run, client::TableInfo& promoted) {
     run.Warn(promoted.name.ToString() + ": " + note);
 }
 
+absl::StatusOr<std::vector<client::TableInfo>> PromoteDatabase(
+    Run& run,
+    client::Session& session,
+    const hive::ConnectionOptions& metastore,
+    const client::ReplicationOptions& options) {
+  client::Cutover cutover{
+      session, run.io().fs, metastore, options, [&](const std::string& text) { run.Warn(text); }};
+  run.io().catch_interrupts(true);
+  auto promoted = client::PromoteFromHive(cutover);
+  run.io().catch_interrupts(false);
+  if (promoted.ok() && promoted->empty()) run.Say("all tables are promoted already");
+  return promoted;
+}
+
+absl::StatusOr<int> FailBackToMetastore(Run& run,
+                                        const Failback& options,
+                                        const client::ReplicationOptions& replication) {
+  SKEP_RETURN_IF_ERROR(hive::CheckOptions(options.metastore).status());
+  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
+  if (!replication.dry_run) {
+    SKEP_ASSIGN_OR_RETURN(
+        const Answer answer,
+        Confirm(run,
+                fmt::format("Hand {} to {}? They become read-only here, and lose their history.",
+                            Printable(JoinText(options.tables, ", ")),
+                            options.metastore.uris)));
+    if (answer == Answer::kNo) return Declined(run, "changed");
+  }
+  client::Cutover cutover{
+      *session, run.io().fs, options.metastore, replication, [&](const std::string& text) {
+        run.Warn(text);
+      }};
+  SKEP_ASSIGN_OR_RETURN(
+      const std::vector<TableName> names,
+      client::FailBackToHive(cutover, Waiter(run, "the tables are still Skep's")));
+  const std::vector<std::string> tables = Transformed(names, &TableName::ToString);
+  std::string text;
+  for (const std::string& name : tables)
+    text += (replication.dry_run ? "would hand back " : "handed back ") + name + "\n";
+  SKEP_RETURN_IF_ERROR(
+      PrintReply(run, Json{{"tables", tables}, {"dryRun", replication.dry_run}}, text));
+  if (tables.empty()) run.Say("there is nothing to hand back");
+  return kDone;
+}
+
 // Adds the tables that a failback keeps aside to `reply`, and returns a line for each.
 std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
   std::string text;
@@ -230,15 +277,24 @@ absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
 absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   SKEP_ASSIGN_OR_RETURN(auto promotion, ReplicationOptionsOf(run, options.tables));
   promotion.is_failback = options.abandon_failback;
+  const bool from_hive = !options.metastore.uris.empty();
+  if (from_hive) SKEP_RETURN_IF_ERROR(hive::CheckOptions(options.metastore).status());
+  if (from_hive && (options.tables.size() != 1 || !options.tables[0].ends_with(".*")))
+    return UsageError("--metastore promotes one whole database; give it as 'DB.*'");
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
   if (!promotion.dry_run) {
-    SKEP_ASSIGN_OR_RETURN(const Answer answer,
-                          Confirm(run,
-                                  fmt::format("Promote {}? They stop following their source.",
-                                              Printable(JoinText(options.tables, ", ")))));
+    SKEP_ASSIGN_OR_RETURN(
+        const Answer answer,
+        Confirm(run,
+                fmt::format("Promote {}? {}.",
+                            Printable(JoinText(options.tables, ", ")),
+                            from_hive ? "Hive can then neither read nor write them"
+                                      : "They stop following their source")));
     if (answer == Answer::kNo) return Declined(run, "promoted");
   }
-  SKEP_ASSIGN_OR_RETURN(auto promoted, client::PromoteReplicas(*session, run.io().fs, promotion));
+  SKEP_ASSIGN_OR_RETURN(auto promoted,
+                        from_hive ? PromoteDatabase(run, *session, options.metastore, promotion)
+                                  : client::PromoteReplicas(*session, run.io().fs, promotion));
   Json tables = Json::array();
   std::string text;
   for (client::TableInfo& table : promoted) {
@@ -255,6 +311,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
 
 absl::StatusOr<int> RunCommand(Run& run, const Failback& options) {
   SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
+  if (!options.metastore.uris.empty()) return FailBackToMetastore(run, options, replication);
+  if (options.target.empty()) return UsageError("give the first site with --to, or --metastore");
   SKEP_ASSIGN_OR_RETURN(client::Session* const second, run.streaming_session());
   SKEP_ASSIGN_OR_RETURN(const auto first, ConnectToTarget(run, *second, options));
   SKEP_ASSIGN_OR_RETURN(const auto plan, client::PlanFailback(*second, *first, replication.tables));

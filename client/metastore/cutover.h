@@ -1,0 +1,50 @@
+#pragma once
+
+// Moving tables between a live Hive metastore and Skep. At most one of them can write a table: Hive
+// unless it is fenced, and Skep unless it is a replica. If a move is interrupted in between, either
+// direction can be run.
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/catalog/replica/replication.h"
+#include "client/metastore/hive_snapshot.h"
+
+namespace skep::client {
+
+// What both directions share. Thread-compatible.
+struct Cutover {
+  Session& session;
+  fs::FileSystem& fs;
+  const hive::ConnectionOptions& connection;
+  const ReplicationOptions& options;
+  std::function<void(const std::string&)> warn;
+  hive::MetastoreClient metastore{connection};
+
+  absl::StatusOr<std::unique_ptr<Transaction>> Begin() const;
+  // Lists every table.
+  absl::StatusOr<std::vector<ReplicatedTable>> RunRound() const;
+  // Errors: kOperationNotAllowed if Hive is writing, compacting or cleaning one of `tables`.
+  absl::Status CheckQuiet(const HiveSnapshot& hive, const std::set<TableName>& tables);
+  // Lets Hive write the chosen tables that are replicas here. Returns those that were fenced.
+  absl::StatusOr<std::vector<TableName>> LiftFences();
+};
+
+// Fences the tables of one database in Hive, and makes them Skep's own in one commit. Returns them
+// as Hive had them. After an error before that commit, Hive has them back.
+absl::StatusOr<std::vector<TableInfo>> PromoteFromHive(Cutover& cutover);
+
+// Defines Skep's tables in Hive over the same files, and makes them replicas. `wait` is told what
+// the files are waiting for, and pauses; its error ends the work.
+absl::StatusOr<std::vector<TableName>> FailBackToHive(
+    Cutover& cutover, const std::function<absl::Status(const std::string&)>& wait);
+
+// kOperationNotAllowed.
+absl::Status CannotMove(const TableName& table, const std::string& why);
+
+}  // namespace skep::client

@@ -1,0 +1,164 @@
+#include "client/metastore/files_for_hive.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "client/metastore/cleaner_hold.h"
+#include "client/session/session_impl.h"
+#include "client/table/warehouse_check.h"
+#include "proto/wire/base_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/trash/trash.h"
+#include "storage/model/known_properties.h"
+#include "storage/table/partition_walk.h"
+#include "storage/table/sources.h"
+
+namespace skep::client {
+namespace {
+
+using HiveVerdict = acid::Visibility::Answer;
+
+absl::Status CheckAgainstRecord(Session& session, const TableName& table) {
+  v1::CheckFilesRequest request;
+  wire::ToProto(table, request.mutable_table());
+  SKEP_ASSIGN_OR_RETURN(const auto checked, session.impl().Call(std::move(request)));
+  return checked.problems().empty() ? absl::OkStatus()
+                                    : CannotMove(table, checked.problems(0).message());
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> FilesForHive::FindCompaction(const TableName& table) {
+  v1::ListCompactionsRequest request;
+  wire::ToProto(table, request.mutable_table());
+  for (const auto state : {v1::COMPACTION_STATE_INITIATED,
+                           v1::COMPACTION_STATE_WORKING,
+                           v1::COMPACTION_STATE_READY_FOR_CLEANING})
+    request.add_states(state);
+  SKEP_ASSIGN_OR_RETURN(const auto listed, c_.session.impl().Call(std::move(request)));
+  if (listed.compactions().empty()) return "";
+  return "the compaction and cleaning of " + table.ToString() + "; see `skepctl show compactions`";
+}
+
+absl::StatusOr<std::string> FilesForHive::Compact(const std::string& partition,
+                                                  const std::string& why,
+                                                  bool renames) {
+  const std::string rewrite = "; rewrite it with INSERT OVERWRITE, and wait for the cleaner";
+  if (ForbidsCleanup(table_.properties))
+    return CannotMove(table_.name, why + "; unset NO_CLEANUP, so that it can be replaced");
+  if (renames && table_.location.starts_with("s3")) return CannotMove(table_.name, why + rewrite);
+  if (c_.options.dry_run) {
+    c_.warn(Printable(ObjectName(table_.name, partition)) + " would be compacted, because " + why);
+    return "";
+  }
+  CompactionId& id = requested_[{table_.id, partition}];
+  if (!id.is_none()) {
+    SKEP_ASSIGN_OR_RETURN(const CompactionStatus status, c_.session.GetCompaction(id));
+    return CannotMove(table_.name,
+                      why + ", and compaction " + id.ToString() + " has not replaced it" +
+                          (status.error.empty() ? "" : ": " + status.error) + rewrite);
+  }
+  if (renames)
+    SKEP_RETURN_IF_ERROR(
+        c_.session.SetTableProperties(table_.name, {{"skep.compaction.naming", "hive3"}}).status());
+  SKEP_ASSIGN_OR_RETURN(
+      const EnqueuedCompaction enqueued,
+      c_.session.EnqueueCompaction({.table = table_.name, .partition = partition}));
+  if (enqueued.accepted) id = enqueued.id;
+  return "a compaction, because " + why;
+}
+
+absl::StatusOr<HiveVerdict> FilesForHive::JudgeInHive(TxnId compaction) {
+  if (compaction.is_none()) return HiveVerdict::kVisible;
+  if (is_hive3_) return HiveVerdict::kAborted;
+  if (compaction.value() > hive_txns_.ids.high && !c_.options.dry_run) {
+    const absl::Status seeded = c_.metastore.SeedTxnIds(TxnId(visibility_.txns.ids.high + 1));
+    // Readers see the new id only once it has been used.
+    SKEP_ASSIGN_OR_RETURN(const TxnId used, OpenReadOnlyTxn(c_.metastore));
+    SKEP_RETURN_IF_ERROR(c_.metastore.Commit(used));
+    if (used < compaction) SKEP_RETURN_IF_ERROR(seeded);
+    SKEP_ASSIGN_OR_RETURN(hive_txns_, c_.metastore.GetTxns());
+  }
+  return acid::Visibility{hive_txns_}.Judge(compaction);
+}
+
+absl::Status FilesForHive::RemoveAborted(const std::string& directory,
+                                         const acid::Selection& selection) {
+  const compact::TrashBatch batch{c_.session.impl().clock().Now(), compact::TrashReason::kAborted};
+  for (const acid::Judged& dir : selection.judged) {
+    if (dir.verdict != acid::Verdict::kAborted || c_.options.dry_run) continue;
+    const absl::Status moved = compact::MoveToTrash(c_.fs, directory, dir.name, batch);
+    if (absl::IsNotFound(moved)) continue;  // the daemon was faster
+    SKEP_RETURN_IF_ERROR(moved);
+    SKEP_RETURN_IF_ERROR(c_.fs.SyncDirectory(directory));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> FilesForHive::PreparePartition(const std::string& partition) {
+  SKEP_RETURN_IF_ERROR(c_.options.poll());
+  const std::string directory = PartitionDirectory(table_.location, partition);
+  SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(c_.fs, directory));
+  SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
+                        acid::SelectDirectories(listing, write_ids_, visibility_));
+  SKEP_RETURN_IF_ERROR(RemoveAborted(directory, selection));
+  std::string awaited;
+  for (const acid::Judged& judged : selection.judged) {
+    const auto dir = acid::ParseDirName(judged.name).value_or(std::nullopt);
+    if (!dir || judged.verdict == acid::Verdict::kAborted) continue;
+    const std::string path = fs::JoinPath(directory, dir->name);
+    if (judged.verdict == acid::Verdict::kInvisible && !c_.options.dry_run)
+      return CannotMove(table_.name,
+                        Printable(path) + " is not committed here (" + judged.because +
+                            "); move it out of the warehouse");
+    if (judged.verdict == acid::Verdict::kChosen && acid::IsStreamingDelta(*dir) &&
+        write_ids_.ids.aborted.CountWithin(dir->min_write_id, dir->max_write_id) > 0)
+      return Compact(partition, Printable(path) + " may have aborted rows", is_hive3_);
+    SKEP_ASSIGN_OR_RETURN(const HiveVerdict verdict, JudgeInHive(dir->visibility));
+    if (verdict == HiveVerdict::kAborted)
+      return Compact(
+          partition, "this Hive would not accept the name of " + Printable(path), /*renames=*/true);
+    if (verdict == HiveVerdict::kInvisible)
+      awaited = "the end of Hive's transaction " + dir->visibility.ToString();
+  }
+  return awaited;
+}
+
+absl::StatusOr<std::string> FilesForHive::Prepare(const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(std::string awaited, FindCompaction(name));
+  if (!awaited.empty()) return awaited;
+  SKEP_RETURN_IF_ERROR(CheckAgainstRecord(c_.session, name));
+  SKEP_ASSIGN_OR_RETURN(const auto txn, c_.session.Begin({.mode = TransactionMode::kReadOnly}));
+  TransactionCore& core = *txn->core();
+  SKEP_ASSIGN_OR_RETURN(table_, core.GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(write_ids_, core.GetValidWriteIds(name));
+  if (!write_ids_.ids.open.empty() && !c_.options.dry_run)
+    return "the writers of " + name.ToString();
+  SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core.GetTxnSnapshot());
+  visibility_ = {txns, table_.adopted_txn_bound, table_.adopted_aborted_txns};
+  SKEP_ASSIGN_OR_RETURN(is_hive3_, IsHive3(c_.metastore));
+  SKEP_ASSIGN_OR_RETURN(hive_txns_, c_.metastore.GetTxns());
+  SKEP_RETURN_IF_ERROR(CheckWarehouse(c_.session, c_.fs, table_));
+
+  // A directory that only an aborted write has made may become a partition in Hive later.
+  SKEP_ASSIGN_OR_RETURN(
+      auto on_disk,
+      table::ListPartitionDirectories(
+          c_.fs, table_.location, table_.schema.partition_columns, /*skip_others=*/true));
+  SKEP_ASSIGN_OR_RETURN(auto live, c_.session.ListPartitions(name));
+  SKEP_ASSIGN_OR_RETURN(const auto records, ReadFileRecords(core, table_.id, on_disk));
+  std::ranges::sort(live);
+  for (size_t i = 0; i < on_disk.size(); ++i) {
+    if (table_.partitioned() && !records[i].files.empty() &&
+        !std::ranges::binary_search(live, on_disk[i]))
+      return "the removal of the dropped partition " + Printable(ObjectName(name, on_disk[i])) +
+             "; see `skepctl doctor`";
+    SKEP_ASSIGN_OR_RETURN(const std::string own, PreparePartition(on_disk[i]));
+    if (awaited.empty()) awaited = own;
+  }
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return awaited;
+}
+
+}  // namespace skep::client

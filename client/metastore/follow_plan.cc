@@ -1,0 +1,248 @@
+#include "client/metastore/follow_plan.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "client/session/partition_storage.h"
+#include "client/session/session_impl.h"
+#include "proto/wire/catalog_wire.h"
+#include "proto/wire/file_wire.h"
+#include "proto/wire/snapshot_wire.h"
+#include "proto/wire/table_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/model/in_place_replica.h"
+
+namespace skep::client {
+namespace {
+
+using FollowOutcome = ReplicatedTable::Outcome;
+using FilesByPartition = std::map<std::string, FileSizes>;
+
+void AddDroppedPartition(const std::string& name, v1::ReplicaChange& change) {
+  v1::ReplicaChange::Partition& partition = *change.add_partitions();
+  partition.set_name(name);
+  partition.set_dropped(true);
+}
+
+class FollowPlanner {
+ public:
+  explicit FollowPlanner(const FollowContext& context) : context_(context) {}
+
+  absl::StatusOr<FollowPlan> Make(const TableChoice& choice) && {
+    SKEP_RETURN_IF_ERROR(FindOwnTables(choice));
+    for (const auto& [name, why] : context_.hive.skipped()) Skip(name, why);
+    for (const auto& [name, table] : context_.hive.tables()) {
+      const absl::Status planned = PlanTable(table);
+      if (!HiveSnapshot::IsUnfollowable(planned)) SKEP_RETURN_IF_ERROR(planned);
+      if (!planned.ok()) Skip(name, MessageOf(planned));
+    }
+    for (const auto& [name, table] : own_) {
+      if (!IsInPlaceReplica(table.properties) || kept_.contains(table.id)) continue;
+      plan_.changes.emplace_back().set_kind(v1::ReplicaChange::KIND_DROP);
+      plan_.changes.back().set_table_id(table.id.value());
+      if (std::ranges::count(plan_.report, name, &ReplicatedTable::name) == 0)
+        plan_.report.push_back({name, FollowOutcome::kDropped});
+    }
+    std::ranges::sort(plan_.report, {}, &ReplicatedTable::name);
+    SKEP_RETURN_IF_ERROR(context_.hive.CheckNotCleaned(listed_));
+    return std::move(plan_);
+  }
+
+ private:
+  absl::Status FindOwnTables(const TableChoice& choice) {
+    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(context_.session, choice));
+    std::vector<const TableInfo*> replicas;
+    for (const auto& [name, table] : own_) {
+      if (IsTransactional(table.kind) && IsInPlaceReplica(table.properties))
+        replicas.push_back(&table);
+    }
+    SKEP_ASSIGN_OR_RETURN(write_ids_, ReadWriteIds(context_.session, context_.txn.id(), replicas));
+    return absl::OkStatus();
+  }
+
+  void Skip(const TableName& name, const std::string& why) {
+    plan_.report.push_back({.name = name, .outcome = FollowOutcome::kSkipped, .reason = why});
+  }
+
+  // Otherwise Hive has replaced, moved or restored the table, and the replica is made anew.
+  bool CanGoOn(const TableInfo& replica, const HiveTable& table) const {
+    const TableRow& row = table.catalog.row;
+    if (PropertyIgnoreCase(replica.properties, kIdentityProperty) != table.identity ||
+        replica.location != row.location || replica.kind != row.kind ||
+        replica.format != row.format ||
+        replica.schema.partition_columns != row.schema.partition_columns)
+      return false;
+    if (!IsTransactional(row.kind)) return true;
+    const ValidIds& had = write_ids_.at(replica.id).ids;
+    const ValidIds& has = table.write_ids.ids;
+    return has.high >= had.high && std::ranges::all_of(has.open, [&](int64_t id) {
+             return id > had.high || had.IsOpen(id);
+           });
+  }
+
+  absl::StatusOr<FilesByPartition> RecordedFiles(const TableInfo& replica) const {
+    std::vector<std::string> names = {""};
+    if (replica.partitioned()) {
+      SKEP_ASSIGN_OR_RETURN(names, context_.session.ListPartitions(replica.name));
+    }
+    SKEP_ASSIGN_OR_RETURN(auto records, ReadFileRecords(*context_.txn.core(), replica.id, names));
+    FilesByPartition files;
+    for (size_t i = 0; i < names.size(); ++i) files[names[i]] = std::move(records[i].files);
+    return files;
+  }
+
+  absl::Status AddFiles(const HiveTable& table,
+                        const HivePartitions& partitions,
+                        const TableInfo* replica,
+                        v1::ReplicaChange& change) {
+    SKEP_ASSIGN_OR_RETURN(const FilesByPartition found,
+                          context_.hive.ListFiles(context_.fs, table, partitions));
+    listed_.insert(table.catalog.row.name);
+    SKEP_ASSIGN_OR_RETURN(FilesByPartition recorded,
+                          replica != nullptr ? RecordedFiles(*replica) : FilesByPartition());
+    bool empties = false;
+    for (const auto& [name, files] : found) {
+      const auto known = recorded.extract(name);
+      if (!known.empty() && known.mapped() == files) continue;
+      empties |= !known.empty() && files.empty();
+      v1::ReplicaChange::Partition& partition = *change.add_partitions();
+      partition.set_name(name);
+      wire::ToProto(files, {}, partition.mutable_files());
+      const auto is_gone = [&now = files](const auto& file) { return !now.contains(file.first); };
+      if (!known.empty() && std::ranges::any_of(known.mapped(), is_gone))
+        change.set_outdates_snapshots(true);
+    }
+    for (const auto& [name, files] : recorded) AddDroppedPartition(name, change);
+    wire::ToProto(table.write_ids.ids, change.mutable_write_ids());
+    return empties ? context_.hive.CheckNotBeingTruncated(table.catalog.row.name)
+                   : absl::OkStatus();
+  }
+
+  absl::Status AddExternalPartitions(const HivePartitions& partitions,
+                                     const TableInfo* replica,
+                                     v1::ReplicaChange& change) const {
+    std::map<std::string, PartitionStorage> had;
+    if (replica != nullptr && replica->partitioned()) {
+      SKEP_ASSIGN_OR_RETURN(had, ReadAllPartitions(context_.session, replica->name));
+    }
+    for (const auto& [name, storage] : partitions.storage) {
+      const auto known = had.extract(name);
+      if (!known.empty() && known.mapped() == storage) continue;
+      v1::ReplicaChange::Partition& partition = *change.add_partitions();
+      partition.set_name(name);
+      wire::ToProto(StoredPartition{name, storage}, partition.mutable_storage());
+    }
+    for (const auto& [name, storage] : had) AddDroppedPartition(name, change);
+    return absl::OkStatus();
+  }
+
+  absl::Status AddPartitions(const HiveTable& table,
+                             const TableInfo* replica,
+                             v1::ReplicaChange& change) {
+    const TableRow& row = table.catalog.row;
+    ListedTable& listed = context_.listed[row.name] = {table.digest};
+    const absl::StatusOr<HivePartitions> partitions = context_.hive.ReadPartitions(table);
+    absl::Status added = partitions.status();
+    if (partitions.ok()) {
+      listed.partitions = partitions->digest;
+      added = IsTransactional(row.kind) ? AddFiles(table, *partitions, replica, change)
+                                        : AddExternalPartitions(*partitions, replica, change);
+    }
+    if (!added.ok()) listed.refusal = MessageOf(added);
+    return added;
+  }
+
+  // Empty if nothing speaks against a replica.
+  std::string WhyNotFollowed(const HiveTable& table, const TableInfo* own) const {
+    const bool has_replica = own != nullptr && IsInPlaceReplica(own->properties);
+    // Such a replica belongs to a promotion or failback that is unfinished.
+    if (table.fence == context_.fence_name && !has_replica)
+      return own != nullptr ? "it has been promoted"
+                            : "it was promoted, and then dropped or renamed; remove what is left "
+                              "of it with DROP VIEW in Hive";
+    if (table.fence != context_.fence_name && !table.fence.empty())
+      return "it has moved to another Skep server";
+    if (own != nullptr && !has_replica)
+      return "Skep has a table of its own with this name; rename or drop that";
+    const ListedTable& listed = context_.listed[table.catalog.row.name];
+    return listed.digest == table.digest ? listed.refusal : "";
+  }
+
+  absl::Status PlanTable(const HiveTable& table) {
+    const TableRow& row = table.catalog.row;
+    const TableInfo* const own = own_.contains(row.name) ? &own_.at(row.name) : nullptr;
+    if (const std::string why = WhyNotFollowed(table, own); !why.empty())
+      return MakeError(ErrorReason::kOperationNotAllowed, why);
+    const TableInfo* const replica = own != nullptr && CanGoOn(*own, table) ? own : nullptr;
+    const bool looks_same =
+        replica != nullptr &&
+        PropertyIgnoreCase(replica->properties, kDigestProperty) == table.digest;
+    v1::ReplicaChange change;
+    if (!looks_same || context_.listed[row.name].digest != table.digest)
+      SKEP_RETURN_IF_ERROR(AddPartitions(table, replica, change));
+    if (replica != nullptr) kept_.insert(replica->id);
+    if (looks_same && change.partitions().empty()) {
+      plan_.report.push_back({row.name, FollowOutcome::kUnchanged});
+      return absl::OkStatus();
+    }
+    plan_.report.push_back(
+        {row.name, replica != nullptr ? FollowOutcome::kUpdated : FollowOutcome::kCreated});
+    change.set_kind(v1::ReplicaChange::KIND_UPDATE);
+    if (replica != nullptr) change.set_table_id(replica->id.value());
+    DescribeAsReplica(row, table, context_.address, change);
+    wire::ToProto({table.catalog.attachment()}, change.mutable_attachments());
+    plan_.changes.push_back(std::move(change));
+    return absl::OkStatus();
+  }
+
+  const FollowContext& context_;
+  FollowPlan plan_;
+  std::map<TableName, TableInfo> own_;  // Skep's tables of the chosen names
+  std::map<TableId, WriteIdSnapshot> write_ids_;
+  std::set<TableId> kept_;
+  std::set<TableName> listed_;
+};
+
+}  // namespace
+
+absl::StatusOr<FollowPlan> PlanToFollow(const FollowContext& context, const TableChoice& choice) {
+  return FollowPlanner(context).Make(choice);
+}
+
+absl::StatusOr<std::map<TableName, TableInfo>> ListChosen(Session& session,
+                                                          const TableChoice& choice) {
+  std::map<TableName, TableInfo> chosen;
+  for (const std::string& database : choice.Databases()) {
+    SKEP_ASSIGN_OR_RETURN(auto tables, ListTablesAndViews(session, database));
+    for (TableInfo& table : tables) {
+      if (choice.Contains(table.name)) chosen.emplace(table.name, std::move(table));
+    }
+  }
+  return chosen;
+}
+
+absl::StatusOr<std::map<std::string, PartitionStorage>> ReadAllPartitions(Session& session,
+                                                                          const TableName& table) {
+  std::map<std::string, PartitionStorage> all;
+  SKEP_ASSIGN_OR_RETURN(const auto names, session.ListPartitions(table));
+  SKEP_ASSIGN_OR_RETURN(const auto stored, FetchPartitionStorage(session.impl(), table));
+  for (const std::string& name : names) all[name];
+  for (const auto& [name, storage] : stored) all[name] = storage;
+  return all;
+}
+
+void DescribeAsReplica(TableRow row,
+                       const HiveTable& table,
+                       const std::string& address,
+                       v1::ReplicaChange& change) {
+  row.properties.erase(kReplicaProperty);
+  row.properties[kFollowedMetastoreProperty] = address;
+  row.properties[kIdentityProperty] = table.identity;
+  row.properties[kDigestProperty] = table.digest;
+  wire::ToProto(row, change.mutable_definition());
+}
+
+}  // namespace skep::client

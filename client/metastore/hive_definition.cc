@@ -1,0 +1,138 @@
+#include "client/metastore/hive_definition.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "client/metastore/fence.h"
+#include "client/metastore/follow_plan.h"
+#include "client/session/session_impl.h"
+#include "proto/hive/attachments.h"
+#include "proto/hive/constraint_conversion.h"
+#include "proto/hive/partition_codec.h"
+#include "proto/wire/base_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
+#include "storage/model/known_properties.h"
+#include "storage/table/partition_walk.h"
+
+namespace skep::client {
+namespace {
+
+class HiveDefinition {
+ public:
+  HiveDefinition(Cutover& cutover, const TableInfo& table, const std::string& owner)
+      : c_(cutover), table_{table}, name_(table.name), owner_(owner) {}
+
+  absl::Status Store() {
+    SKEP_ASSIGN_OR_RETURN(auto fields, Attached("", hive::kFieldsKey));
+    SKEP_RETURN_IF_ERROR(hive::DecodeInto(fields[hive::kFieldsKey], table_.fields));
+    // Hive 4 may have kept the write ids of a dropped table of this name. They go with the first
+    // attempt's definition.
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      SKEP_RETURN_IF_ERROR(Replace());
+      SKEP_ASSIGN_OR_RETURN(const bool is_seeded, SeedWriteIds());
+      if (is_seeded) return AddPartitions();
+    }
+    return CannotMove(name_, "the metastore does not take its write ids; see the metastore's log");
+  }
+
+ private:
+  absl::StatusOr<std::map<std::string, std::string>> Attached(const std::string& partition,
+                                                              const std::string& prefix) const {
+    v1::GetAttachmentsRequest request;
+    wire::ToProto(name_, request.mutable_owner());
+    request.set_partition(partition);
+    request.set_prefix(prefix);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, c_.session.impl().Call(std::move(request)));
+    std::map<std::string, std::string> values;
+    for (const v1::Attachment& one : reply.attachments()) values.emplace(one.key(), one.value());
+    return values;
+  }
+
+  // Hive 4 keeps the write ids of a table that is dropped without its files, but a rename takes
+  // them along. The fence keeps the directory from moving.
+  absl::Status Drop(hive::Table former) {
+    if (!IsTrue(former.parameters, "transactional"))
+      return c_.metastore.DropTableKeepingFiles(name_);
+    const TableName aside{name_.database,
+                          fmt::format("skep_replaced_{}",
+                                      c_.session.impl().clock().Now().time_since_epoch().count())};
+    SKEP_RETURN_IF_ERROR(c_.metastore.RenameTable(former, aside.table));
+    absl::Status dropped = c_.metastore.DropTableKeepingFiles(aside);
+    former.tableName = aside.table;
+    // If this fails too, the next round names what is left.
+    if (!dropped.ok()) c_.metastore.RenameTable(former, name_.table).IgnoreError();
+    return dropped;
+  }
+
+  absl::Status Replace() {
+    std::vector<hive::HiveObjectPrivilege> grants;
+    if (const auto former = c_.metastore.GetTable(name_);
+        ReasonOf(former.status()) != ErrorReason::kNoSuchTable) {
+      SKEP_RETURN_IF_ERROR(former.status());
+      if (OwnerOfFence(*former) != owner_)
+        return CannotMove(name_, "Hive has just created a table of this name; try again");
+      SKEP_ASSIGN_OR_RETURN(grants, c_.metastore.GetGrants(name_));
+      SKEP_RETURN_IF_ERROR(Drop(*former));
+    }
+    hive::Table table = hive::FromCatalog(table_);
+    table.__isset.id = false;
+    hive::MarkStatisticsAsEstimates(table.parameters);
+    if (table.parameters.erase(hive::kImportedManagedProperty) > 0 && WasTranslated(table_.row))
+      hive::ShowAsManaged(table);
+    SKEP_RETURN_IF_ERROR(
+        CreateFenced(c_.metastore, table, hive::ConstraintsOf(table_.row), owner_));
+    return c_.metastore.Grant(grants);
+  }
+
+  absl::StatusOr<bool> SeedWriteIds() {
+    if (!IsTransactional(table_.row.kind)) return true;
+    const int64_t high = table_.row.next_write_id.value() - 1;
+    SKEP_RETURN_IF_ERROR(c_.metastore.SeedWriteIds(name_, high));
+    SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, c_.metastore.GetTxns());
+    SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot now, c_.metastore.GetWriteIds(name_, txns));
+    return now.ids.high == high && now.ids.open.empty() && now.ids.aborted.empty();
+  }
+
+  absl::Status AddPartitions() {
+    constexpr size_t kPerCall = 200;
+    const TableRow& row = table_.row;
+    if (row.schema.partition_columns.empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(auto all, ReadAllPartitions(c_.session, name_));
+    if (row.kind == TableKind::kExternal && !HasCatalogPartitions(row.properties)) {
+      SKEP_ASSIGN_OR_RETURN(
+          const auto on_disk,
+          table::ListPartitionDirectories(c_.fs, row.location, row.schema.partition_columns));
+      for (const std::string& name : on_disk) all[name];
+    }
+    SKEP_ASSIGN_OR_RETURN(auto descriptors, Attached("", hive::kDescriptorPrefix));
+    hive::PartitionCodec codec(table_, [&](const std::string& key) { return descriptors[key]; });
+    std::vector<hive::Partition> batch;
+    for (const auto& [name, storage] : all) {
+      SKEP_RETURN_IF_ERROR(c_.options.poll());
+      SKEP_ASSIGN_OR_RETURN(auto fields, Attached(name, hive::kFieldsKey));
+      SKEP_ASSIGN_OR_RETURN(const auto partition,
+                            codec.FromCatalog({name, storage}, fields[hive::kFieldsKey]));
+      hive::MarkStatisticsAsEstimates(batch.emplace_back(partition.Unpack()).parameters);
+      if (batch.size() == kPerCall)
+        SKEP_RETURN_IF_ERROR(c_.metastore.AddPartitions(std::exchange(batch, {})));
+    }
+    return c_.metastore.AddPartitions(batch);
+  }
+
+  Cutover& c_;
+  hive::CatalogTable table_;
+  const TableName& name_;
+  const std::string& owner_;
+};
+
+}  // namespace
+
+absl::Status DefineInHive(Cutover& cutover, const TableInfo& table, const std::string& owner) {
+  return Annotate(HiveDefinition(cutover, table, owner).Store(), table.name.ToString());
+}
+
+}  // namespace skep::client

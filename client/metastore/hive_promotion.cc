@@ -1,0 +1,204 @@
+#include <map>
+#include <utility>
+
+#include "client/metastore/cutover.h"
+#include "client/metastore/fence.h"
+#include "client/metastore/follow_plan.h"
+#include "client/metastore/import_metastore.h"
+#include "client/metastore/table_import.h"
+#include "client/session/session_impl.h"
+#include "proto/wire/catalog_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+#include "storage/model/in_place_replica.h"
+
+namespace skep::client {
+namespace {
+
+class HivePromotion {
+ public:
+  explicit HivePromotion(Cutover& cutover)
+      : c_(cutover), database_(cutover.options.tables.names.front().database) {}
+
+  absl::StatusOr<std::vector<TableInfo>> Run() && {
+    SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
+    SKEP_RETURN_IF_ERROR(Check());
+    if (c_.options.dry_run) return std::move(promoted_);
+    if (absl::Status taken = promoted_.empty() ? absl::OkStatus() : FenceAndCommit(); !taken.ok()) {
+      if (!c_.LiftFences().ok())
+        c_.warn(
+            "some tables may stay fenced in Hive; run this again, or undo it with `skepctl "
+            "failback`");
+      return taken;
+    }
+    SKEP_RETURN_IF_ERROR(
+        Annotate(Finish(), "the tables are promoted, but run this again to finish"));
+    return std::move(promoted_);
+  }
+
+ private:
+  // Those that are not promoted yet. Nothing may stay behind.
+  absl::StatusOr<std::set<TableName>> Choose(const std::vector<ReplicatedTable>& round,
+                                             const HiveSnapshot& hive) {
+    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
+    std::set<TableName> names;
+    for (const auto& [name, table] : hive.tables()) {
+      if (table.fence != owner_ ||
+          (own_.contains(name) && IsInPlaceReplica(own_.at(name).properties)))
+        names.insert(name);
+    }
+    for (const ReplicatedTable& table : round) {
+      const bool was_promoted = hive.tables().contains(table.name) && !names.contains(table.name);
+      if (table.outcome == ReplicatedTable::Outcome::kSkipped && !was_promoted)
+        return CannotMove(
+            table.name, table.reason + ". To leave it in Hive, move it to another database there");
+    }
+    SKEP_RETURN_IF_ERROR(c_.CheckQuiet(hive, names));
+    return names;
+  }
+
+  // The server checks the directory as it does for an import.
+  absl::StatusOr<v1::InspectTableResponse> Inspect(const HiveTable& table,
+                                                   const TxnSnapshot& txns) {
+    SKEP_RETURN_IF_ERROR(c_.options.poll());
+    TableRow row = table.catalog.row;
+    if (!IsTransactional(row.kind)) return v1::InspectTableResponse();
+    row.properties[kFollowedMetastoreProperty] = c_.connection.uris;
+    v1::InspectTableRequest inspect;
+    v1::RegisterTableRequest& request = *inspect.mutable_request() =
+        wire::RequestToRegister(wire::RequestToCreate(row));
+    request.set_valid_txns(FormatTxnList(txns));
+    request.set_valid_write_ids(FormatWriteIdList(table.write_ids));
+    auto found = c_.session.impl().Call(std::move(inspect));
+    if (ReasonOf(found.status()) == ErrorReason::kLocationNotAllowed &&
+        MetadataOf(found.status()).contains("roots")) {
+      return CannotMove(row.name,
+                        Printable(row.location) +
+                            " is in no warehouse root that the daemon can reach; add Hive's "
+                            "warehouse to warehouse.roots, and restart skepd");
+    }
+    SKEP_RETURN_IF_ERROR(Annotate(found.status(), row.name.ToString()));
+    return found;
+  }
+
+  // Most refusals come here, where Hive's users do not notice them.
+  absl::Status Check() {
+    SKEP_ASSIGN_OR_RETURN(const auto round, c_.RunRound());
+    SKEP_ASSIGN_OR_RETURN(const hive::Database database, c_.metastore.GetDatabase(database_));
+    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(database.parameters, "no_auto_compaction"),
+                              "false")) {
+      return CannotMove({database_, "*"},
+                        "the database has no_auto_compaction=false, so Hive would go on "
+                        "compacting; set it to true there");
+    }
+    SKEP_ASSIGN_OR_RETURN(definition_, hive::ToCatalog(database));
+    HiveSnapshot hive(c_.metastore, c_.options.poll);
+    SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
+    SKEP_ASSIGN_OR_RETURN(const std::set<TableName> names, Choose(round, hive));
+    for (const TableName& name : names) {
+      const HiveTable& table = hive.tables().at(name);
+      SKEP_ASSIGN_OR_RETURN(const auto found, Inspect(table, hive.txns()));
+      for (const std::string& note : found.notes()) c_.warn(name.ToString() + ": " + note);
+      promoted_.push_back({table.catalog.row});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<v1::ReplicaChange> PromotionOf(const HiveTable& table, const TxnSnapshot& txns) {
+    const TableRow& row = table.catalog.row;
+    const auto replica = own_.find(row.name);
+    if (table.fence != owner_ || replica == own_.end() ||
+        PropertyIgnoreCase(replica->second.properties, kDigestProperty) != table.digest)
+      return CannotMove(row.name, "Hive has just changed it; stop Hive's writers, and try again");
+    if (IsTransactional(row.kind)) {
+      // Hive reads a partition without a directory as an empty one. To Skep it is damage.
+      SKEP_ASSIGN_OR_RETURN(const auto partitions, c_.session.ListPartitions(row.name));
+      for (const std::string& name : partitions)
+        SKEP_RETURN_IF_ERROR(c_.fs.CreateDirectories(PartitionDirectory(row.location, name)));
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto found, Inspect(table, txns));
+    v1::ReplicaChange change;
+    change.set_kind(v1::ReplicaChange::KIND_PROMOTE);
+    change.set_table_id(replica->second.id.value());
+    DescribeAsReplica(row, table, c_.connection.uris, change);
+    change.mutable_definition()->set_adopted_txn_bound(found.table().adopted_txn_bound());
+    *change.mutable_definition()->mutable_adopted_aborted_txns() =
+        found.table().adopted_aborted_txns();
+    wire::ToProto({{"", kUnfinishedImportKey, "1"}}, change.mutable_attachments());
+    return change;
+  }
+
+  absl::Status FenceAndCommit() {
+    SKEP_ASSIGN_OR_RETURN(const auto probe, c_.Begin());
+    SKEP_RETURN_IF_ERROR(ReplicaCommitter(c_.session, *probe).Probe());
+    for (const TableInfo& table : promoted_) {
+      // LiftFences goes by the replicas.
+      if (own_.contains(table.name))
+        SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, table.name, owner_));
+    }
+    SKEP_RETURN_IF_ERROR(probe->Commit());
+    SKEP_ASSIGN_OR_RETURN(const auto round, c_.RunRound());
+    SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
+    HiveSnapshot hive(c_.metastore, c_.options.poll);
+    SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
+    SKEP_ASSIGN_OR_RETURN(const std::set<TableName> names, Choose(round, hive));
+    std::vector<v1::ReplicaChange> changes;
+    for (const TableName& name : names) {
+      SKEP_ASSIGN_OR_RETURN(changes.emplace_back(),
+                            PromotionOf(hive.tables().at(name), hive.txns()));
+    }
+    v1::UpdateDatabaseRequest update;
+    update.set_name(database_);
+    *update.mutable_definition() = wire::RequestToCreate(definition_.row);
+    wire::ToProto({definition_.attachment()}, update.mutable_attachments());
+    SKEP_RETURN_IF_ERROR(c_.session.impl().Call(std::move(update)).status());
+    return ReplicaCommitter(c_.session, *txn).Commit(std::move(changes));
+  }
+
+  // Hive 4 cleans aborted writes in spite of the fence, and would judge Skep's directories by its
+  // own transactions.
+  absl::Status CallOffCleaner() {
+    SKEP_ASSIGN_OR_RETURN(const bool is_hive3, IsHive3(c_.metastore));
+    if (is_hive3) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
+    HiveSnapshot hive(c_.metastore, c_.options.poll);
+    SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
+    for (const auto& [name, table] : hive.tables()) {
+      const ValidIds& ids = table.write_ids.ids;
+      if (table.fence == owner_ && own_.contains(name) && !IsReplica(own_.at(name)) &&
+          !ids.aborted.empty())
+        SKEP_RETURN_IF_ERROR(c_.metastore.ForgetAbortedWrites(name, ids.high));
+    }
+    return absl::OkStatus();
+  }
+
+  // The import brings what replicas lack: constraints, statistics and functions.
+  absl::Status Finish() {
+    SKEP_RETURN_IF_ERROR(CallOffCleaner());
+    SKEP_ASSIGN_OR_RETURN(
+        const auto report,
+        ImportMetastore(c_.session, c_.connection, {database_}, /*dry_run=*/false));
+    for (const ImportedTable& entry : report) {
+      if (entry.outcome == ImportedTable::Outcome::kFailed)
+        c_.warn(entry.name +
+                " may lack constraints or statistics until this is run again: " + entry.reason);
+    }
+    return absl::OkStatus();
+  }
+
+  Cutover& c_;
+  const std::string database_;
+  std::string owner_;
+  hive::CatalogDatabase definition_;
+  std::map<TableName, TableInfo> own_;
+  std::vector<TableInfo> promoted_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<TableInfo>> PromoteFromHive(Cutover& cutover) {
+  return HivePromotion(cutover).Run();
+}
+
+}  // namespace skep::client
