@@ -9,8 +9,10 @@
 namespace skep::metastore {
 namespace {
 
-// That of Hive 3.1.0 to 3.1.3. Vendors' later schemas come with other rules for cleaning.
+// Hive 3.1.0 to 3.1.3 and HDP 3.1 have the same queue and cleaner. CDP's later schemas come with a
+// cleaner that waits for transactions instead of locks.
 constexpr std::string_view kSchemaVersion = "3.1.0";
+constexpr std::string_view kHdpSchemaVersion = "3.1.1000";
 constexpr std::string_view kFirstJob = "skep-txn-";
 constexpr std::string_view kRetryJob = "skep-retry-";
 
@@ -117,13 +119,13 @@ absl::Status QueueTable::CheckSchemaAndGrants() {
                                                 : "SELECT SCHEMA_VERSION FROM VERSION");
   SKEP_RETURN_IF_ERROR(WithAdvice(found.status(), kGrants));
   const std::string version = found->rows.size() == 1 ? found->rows[0][0] : "unknown";
-  if (version != kSchemaVersion) {
+  if (version != kSchemaVersion && version != kHdpSchemaVersion) {
     return MakeError(ErrorReason::kNotSupported,
-                     fmt::format("its schema version is {}, and Skep knows only Apache Hive's {}, "
-                                 "no vendor's; for Hive 4, "
-                                 "leave out --metastore-db",
+                     fmt::format("its schema version is {}, and Skep knows only the cleaners of "
+                                 "{} and HDP's {}; for Hive 4 and CDP, leave out --metastore-db",
                                  Printable(version),
-                                 kSchemaVersion));
+                                 kSchemaVersion,
+                                 kHdpSchemaVersion));
   }
   // These match no row. A missing grant must show before a request is taken.
   for (const std::string& statement :

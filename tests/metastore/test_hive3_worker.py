@@ -229,6 +229,9 @@ class Failures(Hive3Test):
         self.addCleanup(sql, update.format("3.1.0"))
         sql(update.format("3.1.3000"))
         self.assert_takes_nothing("schema version is 3.1.3000")
+        sql(update.format("3.1.1000"))  # HDP's, which changes none of the tables that the worker uses
+        self.start_worker()
+        self.assert_compacted()
 
     def test_the_database_of_another_metastore(self) -> None:
         other = Proxy(Serialized(MockMetastore()))
