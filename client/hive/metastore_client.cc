@@ -13,6 +13,7 @@
 
 #include "client/hive/connection.h"
 #include "proto/hive/MetastoreCalls.h"
+#include "proto/hive/cloudera.h"
 #include "proto/hive/id_lists.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -124,6 +125,7 @@ struct MetastoreClient::Link {
   const std::string uri;
   Connection connection;
   Stub stub;
+  std::string version;  // empty until it is needed
 };
 
 MetastoreClient::MetastoreClient(ConnectionOptions options) : options_(std::move(options)) {}
@@ -206,6 +208,7 @@ absl::StatusOr<Table> MetastoreClient::GetTable(const TableName& name) {
   request.__set_tblName(name.table);
   request.__set_capabilities(OwnCapabilities());
   SKEP_ASSIGN_OR_RETURN(auto result, Get("get_table_req", &Stub::get_table_req, request));
+  AdoptClouderaId(result.table);
   return std::move(result.table);
 }
 
@@ -219,6 +222,7 @@ absl::StatusOr<std::vector<Table>> MetastoreClient::GetTables(std::span<const Ta
     SKEP_ASSIGN_OR_RETURN(
         auto batch,
         Get("get_table_objects_by_name_req", &Stub::get_table_objects_by_name_req, request));
+    for (Table& table : batch.tables) AdoptClouderaId(table);
     std::ranges::move(batch.tables, std::back_inserter(tables));
   }
   return tables;
@@ -464,7 +468,13 @@ absl::StatusOr<CompactionResponse> MetastoreClient::Compact(const CompactionRequ
 
 absl::StatusOr<std::vector<CompactionEntry>> MetastoreClient::ShowCompactions(
     const ShowCompactRequest& request) {
-  SKEP_ASSIGN_OR_RETURN(auto reply, Get("show_compact", &Stub::show_compact, request));
+  ShowCompactResponse reply;
+  SKEP_RETURN_IF_ERROR(Call("show_compact", [&](Stub& stub) {
+    if (link_->version.empty()) stub.getVersion(link_->version);
+    if (!IsCdp(link_->version)) return stub.show_compact(reply, request);
+    Stub(stub.getInputProtocol(), WithCdpCompactionFilter(*stub.getOutputProtocol()))
+        .show_compact(reply, request);
+  }));
   std::ranges::sort(reply.compacts, {}, &CompactionEntry::id);
   return std::move(reply.compacts);
 }

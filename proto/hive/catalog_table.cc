@@ -309,7 +309,7 @@ absl::StatusOr<CatalogTable> ToCatalog(Table table) {
   is_set.parameters = is_set.sd = true;
   is_set.tableName = is_set.dbName = is_set.tableType = is_set.catName = is_set.id = false;
   is_set.writeId = is_set.colStats = is_set.temporary = is_set.accessType = false;
-  is_set.creationMetadata = false;
+  is_set.creationMetadata = is_set.clouderaAccessType = is_set.clouderaId = false;
   result.fields.__set_table(table);
   return result;
 }

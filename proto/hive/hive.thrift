@@ -359,6 +359,9 @@ struct Table {
   21: optional ColumnStatistics colStats
   22: optional i8 accessType  // 1 none, 2 read, 8 read and write
   25: optional i64 id
+  // The last two again, under the numbers of HDP and CDP. Apache's fields 23 and 26 have other types.
+  23: optional i8 clouderaAccessType
+  26: optional i64 clouderaId
 }
 
 struct Partition {

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "proto/hive/cloudera.h"
 #include "server/duties/table_facts.h"
 #include "server/metastore/directory_cleaning.h"
 #include "server/metastore/requests.h"
@@ -23,6 +24,13 @@ MetastoreCleaner::MetastoreCleaner(Options options,
     : options_(options), clock_(clock), fs_(fs), client_(connection) {}
 
 absl::Status MetastoreCleaner::RunPass(const StopCheck& check_stop) {
+  // Not every release of CDP has the fields and the kind of entry that this cleaner relies on.
+  SKEP_ASSIGN_OR_RETURN(const std::string version, client_.Version());
+  if (hive::IsCdp(version)) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "CDP runs its own cleaner, which Skep cannot stand in for; leave that on, and "
+                     "start the worker without --cleaner");
+  }
   SKEP_ASSIGN_OR_RETURN(const std::string other,
                         client_.ConfigValue("metastore.compactor.cleaner.on", "false"));
   if (AsciiEqualsIgnoreCase(other, "true")) {

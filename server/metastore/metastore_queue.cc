@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "proto/hive/cloudera.h"
 #include "server/duties/claim_watch.h"
 #include "server/metastore/recovery.h"
 #include "server/metastore/requests.h"
@@ -34,6 +35,20 @@ absl::Status CheckEntry(const std::optional<hive::CompactionEntry>& entry,
                                Printable(entry->state),
                                Printable(entry->workerid),
                                entry->txnId));
+}
+
+// CheckEntry needs an entry's transaction, which older releases of CDP do not show. Their version
+// numbers do not tell, because fixes are ported to several lines. False: there is no entry yet.
+absl::StatusOr<bool> CheckShowsTransactions(hive::MetastoreClient& client,
+                                            const std::string& version) {
+  SKEP_ASSIGN_OR_RETURN(const auto entries, client.AllCompactions());
+  if (entries.empty()) return false;
+  if (entries.back().__isset.txnId) return true;
+  return MakeError(ErrorReason::kNotSupported,
+                   fmt::format("CDP's metastore {} does not show the transaction of a compaction, "
+                               "so a worker cannot tell whether a request is still its own; "
+                               "upgrade CDP, or keep Hive's workers",
+                               Printable(version)));
 }
 
 }  // namespace
@@ -87,6 +102,11 @@ void MetastoreQueue::Fail(const state::FinishCompaction& command, Done done) {
 MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompaction& command) {
   worker_ = command.worker;
   if (held_ || clock_.MonoNow() >= next_recovery_) SKEP_RETURN_IF_ERROR(Recover());
+  if (hive::IsCdp(config_.version) && config_.version != checked_version_) {
+    SKEP_ASSIGN_OR_RETURN(const bool known, CheckShowsTransactions(client_, config_.version));
+    if (!known) return std::nullopt;
+    checked_version_ = config_.version;
+  }
   hive::FindNextCompactRequest request;
   request.__set_workerId(worker_);
   request.__set_workerVersion(config_.version);  // any other version raises a warning in Hive

@@ -11,7 +11,7 @@
 
 namespace skep::metastore {
 
-// A Hive 4 metastore's compaction queue, for one worker. Calls run in order on their own thread.
+// The compaction queue of Hive 4 or CDP, for one worker. Calls run in order on their own thread.
 class MetastoreQueue final : public state::WorkerQueue {
  public:
   // `clock` and `fs` must outlive the queue. `host` is shown with its transactions and locks.
@@ -54,6 +54,7 @@ class MetastoreQueue final : public state::WorkerQueue {
   hive::MetastoreClient client_;
   std::string worker_;
   MetastoreConfig config_;
+  std::string checked_version_;  // of a CDP that was found fit for a worker
   MonoTime next_recovery_{};
   std::optional<Held> held_;
   ThreadExecutor executor_;  // last: its tasks use the other members
