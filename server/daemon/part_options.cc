@@ -110,7 +110,8 @@ thrift::Environment ThriftEnvironmentOf(const Settings& settings,
            {fs::ParentPath(settings.store.path), BackupDirectoryOf(settings)}},
           settings.notifications.format == "gzip",
           settings.thrift.catalog_aliases,
-          TrinoModeOf(settings)};
+          TrinoModeOf(settings),
+          settings.thrift.serve_cloudera};
 }
 
 }  // namespace skep::daemon

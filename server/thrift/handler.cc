@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "proto/hive/cloudera.h"
 #include "server/thrift/methods/activity_methods.h"
 #include "server/thrift/methods/alter_methods.h"
 #include "server/thrift/methods/connection_methods.h"
@@ -75,6 +76,11 @@ class Processor final : public hive::MetastoreServiceProcessor {
                     void* context) override {
     UseCatalogAliases(caller_->environment().catalog_aliases);
     if (AnswerUnservedMethod(method, sequence, *in, *out)) return true;
+    std::shared_ptr<TProtocol> renumbered;
+    if (caller_->environment().serve_cloudera && method == "show_compact") {
+      renumbered = hive::WithCdpCompactionFilter(*in);
+      in = renumbered.get();
+    }
     try {
       return MetastoreServiceProcessor::dispatchCall(in, out, method, sequence, context);
     } catch (const LeftToClient& left) {

@@ -38,6 +38,7 @@ struct Environment {
   bool gzip_events = false;
   std::vector<std::string> catalog_aliases = {};  // in lower case
   TrinoMode trino = {};
+  bool serve_cloudera = false;
 
   std::string DefaultLocationOf(const std::string& database) const {
     return roots.empty() ? "" : fs::JoinPath(roots.front(), database + ".db");

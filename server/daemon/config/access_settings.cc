@@ -80,6 +80,10 @@ void AddThriftKeys(std::vector<Setting>* table) {
                               "Write transactional tables so that Trino reads them correctly; "
                               "false: refuse Trino those tables."));
   table->push_back(
+      BooleanKey(SKEP_FIELD(thrift.serve_cloudera),
+                 "false",
+                 "Also speak the field numbers of HDP and CDP, which Impala expects."));
+  table->push_back(
       ListKey(SKEP_FIELD(delegation.proxies),
               {},
               "Who may get delegation tokens for other users, each as PROXY:USER or PROXY:*.",

@@ -44,6 +44,7 @@ struct Settings {
     std::string keytab;
     std::vector<std::string> catalog_aliases;
     bool serve_trino = false;
+    bool serve_cloudera = false;
   } thrift;
   struct Delegation {
     std::vector<std::string> proxies;  // PROXY:USER

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "proto/hive/attachments.h"
+#include "proto/hive/cloudera.h"
 #include "proto/hive/table_conversion.h"
 #include "server/state/notifications/encoding.h"
 #include "server/thrift/exceptions.h"
@@ -105,9 +106,12 @@ bool HasCatalog(const state::Notification& notification) {
   return notification.type > EventType::kCommitCompaction;
 }
 
-std::string TableJson(const hive::CatalogTable& table, const ClientAbilities& client) {
+std::string TableJson(const hive::CatalogTable& table,
+                      const ClientAbilities& client,
+                      bool serve_cloudera) {
   hive::Table result = hive::FromCatalog(table);
   if (!client.MayLocate(table.row.kind)) hive::WithholdLocation(table.row.name, result.sd);
+  if (serve_cloudera) hive::AddClouderaFields(result);
   return ThriftJson(result);
 }
 
@@ -217,7 +221,7 @@ void EventBuilder::AddTable(size_t index) {
   if (table_json_.empty() || one.image != table_image_) {
     codec_.reset();
     table_ = TableOfImage(one.image);
-    table_json_ = JsonString(TableJson(table_, options_.client));
+    table_json_ = JsonString(TableJson(table_, options_.client, options_.serve_cloudera));
     table_image_ = one.image;
   }
   std::optional<hive::CatalogTable> former;
@@ -232,7 +236,7 @@ void EventBuilder::AddTable(size_t index) {
     message_.Add("writeId", -1);
   }
   if (type == "ALTER_TABLE") {
-    message_.Add("tableObjBeforeJson", TableJson(named, options_.client));
+    message_.Add("tableObjBeforeJson", TableJson(named, options_.client, options_.serve_cloudera));
     message_.AddJson("tableObjAfterJson", table_json_);
     return;
   }
@@ -288,7 +292,7 @@ void EventBuilder::AddPartitions(size_t index) {
   message_.Add("refreshEvent", FlagText(one.type == EventType::kRefresh));
   hive::CatalogTable marked = table_;
   for (const auto& [key, value] : parameters) marked.row.properties[key] = value;
-  message_.Add("tableObjJson", TableJson(marked, options_.client));
+  message_.Add("tableObjJson", TableJson(marked, options_.client, options_.serve_cloudera));
 }
 
 }  // namespace skep::thrift

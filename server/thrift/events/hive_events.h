@@ -20,7 +20,9 @@ std::string_view EventTypeOf(const state::Notification& notification, size_t ind
 // Hive gives none to the events of transactions and compactions.
 bool HasCatalog(const state::Notification& notification);
 
-std::string TableJson(const hive::CatalogTable& table, const ClientAbilities& client);
+std::string TableJson(const hive::CatalogTable& table,
+                      const ClientAbilities& client,
+                      bool serve_cloudera);
 
 // Makes the events of one reply.
 class EventBuilder {
@@ -29,6 +31,7 @@ class EventBuilder {
     ClientAbilities client = {};
     std::function<std::string(const std::string& database)> default_location;
     bool gzip = false;
+    bool serve_cloudera = false;
   };
 
   explicit EventBuilder(Options options) : options_(std::move(options)) {}

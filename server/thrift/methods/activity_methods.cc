@@ -157,7 +157,13 @@ void ActivityMethods::show_locks(hive::ShowLocksResponse& result,
 
 void ActivityMethods::show_compact(hive::ShowCompactResponse& result,
                                    const hive::ShowCompactRequest& given) {
-  if (!given.order.empty()) Unsupported("sort compactions", "leave out ORDER BY");
+  if (!given.order.empty()) {
+    // Apache's pool has the number and the type of CDP's order.
+    Unsupported("sort compactions",
+                caller_.environment().serve_cloudera
+                    ? "leave out ORDER BY, and in Apache Hive also POOL"
+                    : "leave out ORDER BY");
+  }
   v1::ListCompactionsRequest request;
   if (!given.dbName.empty() && !given.tbName.empty()) {
     if (!caller_.FindTable(given.dbName, given.tbName)) return;

@@ -94,7 +94,8 @@ void NotificationMethods::get_next_notification(hive::DeferredEvents& result,
   const auto builder = std::make_shared<EventBuilder>(EventBuilder::Options{
       caller_.abilities(),
       [&environment](Text name) { return environment.DefaultLocationOf(name); },
-      environment.gzip_events});
+      environment.gzip_events,
+      environment.serve_cloudera});
   result.events.reserve(std::clamp(given.maxEvents, 0, Caller::kPageSize));
   size_t bytes = 0;
   // Whenever Impala loads a table, it asks for that table's events since its creation.
@@ -190,7 +191,8 @@ void NotificationMethods::DescribeWrite(const Notification::Write& write,
       write.write_id.is_none() ? table->row.next_write_id.value() - 1 : write.write_id.value();
   info.database = write.name.database;
   info.table = write.name.table;
-  info.__set_tableObj(TableJson(as_named, caller_.abilities()));
+  info.__set_tableObj(
+      TableJson(as_named, caller_.abilities(), caller_.environment().serve_cloudera));
   if (table->row.schema.partition_columns.empty()) return result.push_back(std::move(info));
   TablePartitions partitions(caller_, *table);
   const bool all = std::ranges::count(write.partitions, "") > 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proto/hive/attachments.h"
+#include "proto/hive/cloudera.h"
 #include "proto/hive/table_conversion.h"
 #include "server/thrift/column_statistics.h"
 #include "server/thrift/directories.h"
@@ -24,6 +25,7 @@ hive::Table TableLookups::Describe(const hive::CatalogTable& table, const String
   if (caller_.abilities().MayLocate(TableKind::kFullAcid))
     caller_.shared().capable_clients.Add(caller_.peer());
   if (!processor.empty()) result.__set_accessType(AccessTypeOf(table.row, processor));
+  if (caller_.environment().serve_cloudera) hive::AddClouderaFields(result);
   if (IsHiveView(table.row.properties)) {
     DescribeBuild(caller_, table.row, result);
   } else if (processor.empty() && WasTranslated(table.row)) {

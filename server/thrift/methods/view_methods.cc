@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "proto/hive/cloudera.h"
 #include "server/state/catalog/views.h"
 #include "server/thrift/view_builds.h"
 #include "storage/model/hive/hive_view.h"
@@ -18,6 +19,7 @@ std::vector<hive::Table> ViewMethods::ViewsForRewriting(Text database) {
     if (!found || !IsHiveView(found->row.properties)) continue;
     hive::Table view = hive::FromCatalog(*found);
     if (!caller_.abilities().MayLocate(row.kind)) hive::WithholdLocation(name, view.sd);
+    if (caller_.environment().serve_cloudera) hive::AddClouderaFields(view);
     DescribeBuild(caller_, found->row, view);
     if (view.rewriteEnabled) views.push_back(std::move(view));
   }
