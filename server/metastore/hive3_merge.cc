@@ -76,7 +76,7 @@ absl::StatusOr<compact::CompactionResult> MergeForHive3(
   bool installing = false;
   guarded.at_step = [&](std::string_view step) {
     installing = step == compact::kStepVerified;
-    request.at_step(step);
+    if (request.at_step) request.at_step(step);
   };
   guarded.on_progress = [&](const compact::CompactionProgress& progress) {
     return std::exchange(installing, false) ? confirm() : request.on_progress(progress);
