@@ -16,6 +16,27 @@
 #include "storage/model/errors.h"
 
 namespace skep::metastore {
+namespace {
+
+absl::Status CheckNoOtherCleaner(hive::MetastoreClient& client) {
+  // Not every release of CDP has the fields and the kind of entry that this cleaner relies on.
+  SKEP_ASSIGN_OR_RETURN(const std::string version, client.Version());
+  if (hive::IsCdp(version)) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "CDP runs its own cleaner, which Skep cannot stand in for; leave that on, and "
+                     "start the worker without --cleaner");
+  }
+  SKEP_ASSIGN_OR_RETURN(const std::string other,
+                        client.ConfigValue("metastore.compactor.cleaner.on", "false"));
+  if (AsciiEqualsIgnoreCase(other, "true")) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     "the metastore runs its own cleaner; set metastore.compactor.cleaner.on to "
+                     "false there, or start the worker without --cleaner");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 MetastoreCleaner::MetastoreCleaner(Options options,
                                    const hive::ConnectionOptions& connection,
@@ -24,20 +45,7 @@ MetastoreCleaner::MetastoreCleaner(Options options,
     : options_(options), clock_(clock), fs_(fs), client_(connection) {}
 
 absl::Status MetastoreCleaner::RunPass(const StopCheck& check_stop) {
-  // Not every release of CDP has the fields and the kind of entry that this cleaner relies on.
-  SKEP_ASSIGN_OR_RETURN(const std::string version, client_.Version());
-  if (hive::IsCdp(version)) {
-    return MakeError(ErrorReason::kNotSupported,
-                     "CDP runs its own cleaner, which Skep cannot stand in for; leave that on, and "
-                     "start the worker without --cleaner");
-  }
-  SKEP_ASSIGN_OR_RETURN(const std::string other,
-                        client_.ConfigValue("metastore.compactor.cleaner.on", "false"));
-  if (AsciiEqualsIgnoreCase(other, "true")) {
-    return MakeError(ErrorReason::kOperationNotAllowed,
-                     "the metastore runs its own cleaner; set metastore.compactor.cleaner.on to "
-                     "false there, or start the worker without --cleaner");
-  }
+  SKEP_RETURN_IF_ERROR(CheckNoOtherCleaner(client_));
   SKEP_ASSIGN_OR_RETURN(const auto ready, client_.CompactionsIn(hive::kStateReady));
   std::erase_if(pending_, [&](const auto& pending) {
     return !std::ranges::binary_search(ready, pending.first, {}, &hive::CompactionEntry::id);
