@@ -15,6 +15,7 @@
 #include "client/iceberg/verify.h"
 #include "client/session/readable_tables.h"
 #include "client/session/session_clock.h"
+#include "client/session/session_impl.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -22,6 +23,7 @@
 #include "storage/format/file_errors.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/in_place_replica.h"
 #include "storage/table/partition_values.h"
 
 namespace skep::iceberg {
@@ -151,6 +153,13 @@ class Syncer {
     if (parent.empty()) {
       parent = fs::ParentPath(source_->table().location);
       if (parent.ends_with(".db")) parent = fs::ParentPath(parent);
+      // Skep creates nothing in the warehouse of a Hive that it follows.
+      if (IsInPlaceReplica(source_->table().properties) && options_.location.empty()) {
+        SKEP_ASSIGN_OR_RETURN(const auto status, session_.impl().Call(v1::GetStatusRequest()));
+        if (status.warehouse_roots().empty())
+          return Refuse("has no default place; give --location");
+        parent = status.warehouse_roots(0);
+      }
       parent = fs::JoinPath(parent, options_.target.database + ".db");
     }
     SKEP_ASSIGN_OR_RETURN(const std::string location,

@@ -61,6 +61,7 @@ class Follower(FollowerTest):
         self.assertEqual(self.replicate(), {"t": "updated"})
         self.assert_rows(table, ROWS_WITHOUT_SECOND)
         self.assertTrue(json.loads(self.ctl("iceberg", "sync", table, "--to", f"lake{self.db}.t", "--verify", "--json"))["verified"])
+        self.assertEqual(list(self.home.glob("*/lake*")), [self.home / f"warehouse/lake{self.db}.db"])
         self.assertEqual(self.txns()[1], [])
 
     def test_a_transaction_of_two_tables_arrives_whole(self):
