@@ -4,6 +4,7 @@
 
 #include "client/metastore/fence.h"
 #include "client/metastore/follower.h"
+#include "proto/hive/cloudera.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -58,6 +59,16 @@ absl::Status CannotMove(const TableName& table, const std::string& why) {
   return MakeError(ErrorReason::kOperationNotAllowed,
                    table.ToString() + " cannot be handed over: " + why,
                    {{"table", table.ToString()}, {"operation", "hand over"}});
+}
+
+absl::Status Cutover::CheckVersion() {
+  SKEP_ASSIGN_OR_RETURN(const std::string version, metastore.Version());
+  if (!hive::IsCdp(version)) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kNotSupported,
+      "the metastore is CDP's, whose cleaner would ignore the fence. To move to Skep, stop Hive, "
+      "drop the replicas, and use `skepctl import --metastore`; to go back, copy the rows",
+      {{"what", "handing over tables of CDP"}});
 }
 
 absl::StatusOr<std::unique_ptr<Transaction>> Cutover::Begin() const {

@@ -26,6 +26,8 @@ struct Cutover {
   std::function<void(const std::string&)> warn;
   hive::MetastoreClient metastore{connection};
 
+  // Errors: kNotSupported for a metastore on which the fence might not hold.
+  absl::Status CheckVersion();
   absl::StatusOr<std::unique_ptr<Transaction>> Begin() const;
   // Lists every table.
   absl::StatusOr<std::vector<ReplicatedTable>> RunRound() const;

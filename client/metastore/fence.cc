@@ -7,6 +7,7 @@
 
 #include "client/session/session_impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/file_ownership.h"
 
 namespace skep::client {
@@ -14,6 +15,7 @@ namespace {
 
 // These parameters are stored in Hive, so their meaning must not change.
 constexpr char kFenceOwner[] = "skep.fence";
+constexpr char kFenceWriteId[] = "skep.fence.write.id";
 constexpr char kFencedPrefix[] = "skep.fenced.";  // and a name: its value before the fence
 constexpr char kFencedType[] = "skep.fenced.tableType";
 constexpr char kFencedOutput[] = "skep.fenced.outputFormat";
@@ -25,6 +27,7 @@ constexpr std::pair<const char*, std::string_view> kFenceParameters[] = {
     {"SOFT_DELETE", ""},
     {"no_auto_compaction", "true"},
     {"no_cleanup", "true"},
+    {"compactor.mapreduce.framework.name", "moved_to_skep"},  // Hive 3 would compact a view
     {"discover.partitions", ""},
     // Iceberg, Spark and storage handlers go by these, whatever the table's type.
     {"table_type", ""},
@@ -51,16 +54,13 @@ void SetViewText(hive::Table& table, const std::string& text) {
 }
 
 void RemoveFence(hive::Table& table) {
+  table.parameters.erase(kFenceWriteId);
   if (table.parameters.erase(kFenceOwner) == 0 || !table.parameters.contains(kFencedType)) return;
   table.tableType = TakeParameter(table, kFencedType);
   SetViewText(table, "");
   table.sd.outputFormat = TakeParameter(table, kFencedOutput);
   for (const auto& [key, value] : kFenceParameters)
     PutParameter(table, key, TakeParameter(table, std::string(kFencedPrefix) + key));
-}
-
-absl::Status StoreDefinition(hive::MetastoreClient& metastore, const hive::Table& table) {
-  return metastore.AlterTable(table, {{"DO_NOT_UPDATE_STATS", "true"}});
 }
 
 }  // namespace
@@ -74,6 +74,10 @@ std::string OwnerOfFence(const hive::Table& table) {
   return PropertyIgnoreCase(table.parameters, kFenceOwner);
 }
 
+std::optional<int64_t> WriteIdOfFence(const hive::Table& table) {
+  return ParseInt64(PropertyIgnoreCase(table.parameters, kFenceWriteId));
+}
+
 hive::Table WithFence(hive::Table table, const std::string& owner) {
   RemoveFence(table);
   if (owner.empty()) return table;
@@ -84,7 +88,7 @@ hive::Table WithFence(hive::Table table, const std::string& owner) {
       table,
       fmt::format("SELECT * FROM `{}`.`{}_has_moved_to_skep`", table.dbName, table.tableName));
   table.parameters[kFencedType] = std::exchange(table.tableType, kVirtualView);
-  // Hive's streaming writers and compactor ignore the type, but load this class.
+  // Hive's streaming writers ignore the type, but load this class.
   PutParameter(table, kFencedOutput, std::exchange(table.sd.outputFormat, "TableHasMovedToSkep"));
   for (const auto& [key, value] : kFenceParameters) {
     PutParameter(table, std::string(kFencedPrefix) + key, TakeParameter(table, key));
@@ -95,9 +99,12 @@ hive::Table WithFence(hive::Table table, const std::string& owner) {
 
 absl::Status SetFence(hive::MetastoreClient& metastore,
                       const TableName& name,
-                      const std::string& owner) {
+                      const std::string& owner,
+                      std::optional<int64_t> write_id) {
   SKEP_ASSIGN_OR_RETURN(hive::Table table, metastore.GetTable(name));
-  return StoreDefinition(metastore, WithFence(std::move(table), owner));
+  table = WithFence(std::move(table), owner);
+  if (write_id) table.parameters[kFenceWriteId] = std::to_string(*write_id);
+  return metastore.AlterTable(table, {{"DO_NOT_UPDATE_STATS", "true"}});
 }
 
 absl::Status CreateFenced(hive::MetastoreClient& metastore,

@@ -158,6 +158,7 @@ class FollowPlanner {
   // Empty if nothing speaks against a replica.
   std::string WhyNotFollowed(const HiveTable& table, const TableInfo* own) const {
     const bool has_replica = own != nullptr && IsInPlaceReplica(own->properties);
+    if (std::string late = table.FindLateWrite(); !late.empty() && !has_replica) return late;
     // Such a replica belongs to a promotion or failback that is unfinished.
     if (table.fence == context_.fence_name && !has_replica)
       return own != nullptr ? "it has been promoted"
@@ -168,7 +169,10 @@ class FollowPlanner {
     if (own != nullptr && !has_replica)
       return "Skep has a table of its own with this name; rename or drop that";
     const ListedTable& listed = context_.listed[table.catalog.row.name];
-    return listed.digest == table.digest ? listed.refusal : "";
+    // Only a partitioned table is too costly to try in every round.
+    const bool stands =
+        !has_replica && !table.partition_names.empty() && listed.digest == table.digest;
+    return stands ? listed.refusal : "";
   }
 
   absl::Status PlanTable(const HiveTable& table) {

@@ -35,6 +35,7 @@ class HiveFailback {
 
   absl::StatusOr<std::vector<TableName>> Run(
       const std::function<absl::Status(const std::string&)>& wait) {
+    SKEP_RETURN_IF_ERROR(c_.CheckVersion());
     SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
     SKEP_RETURN_IF_ERROR(Choose());
     while (!tables_.empty()) {
@@ -48,7 +49,7 @@ class HiveFailback {
         lifted.status(), "some tables are read-only in both places until this is run again"));
     if (c_.options.dry_run) {
       for (const TableInfo& table : tables_) lifted->push_back(table.name);
-    } else {
+    } else if (!lifted->empty()) {
       Follow();
     }
     return lifted;

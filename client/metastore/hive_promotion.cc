@@ -4,6 +4,7 @@
 #include "client/metastore/cutover.h"
 #include "client/metastore/fence.h"
 #include "client/metastore/follow_plan.h"
+#include "client/metastore/hive_definition.h"
 #include "client/metastore/import_metastore.h"
 #include "client/metastore/table_import.h"
 #include "client/session/session_impl.h"
@@ -22,6 +23,7 @@ class HivePromotion {
       : c_(cutover), database_(cutover.options.tables.names.front().database) {}
 
   absl::StatusOr<std::vector<TableInfo>> Run() && {
+    SKEP_RETURN_IF_ERROR(c_.CheckVersion());
     SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
     SKEP_RETURN_IF_ERROR(Check());
     if (c_.options.dry_run) return std::move(promoted_);
@@ -101,6 +103,11 @@ class HivePromotion {
       SKEP_ASSIGN_OR_RETURN(const auto found, Inspect(table, hive.txns()));
       for (const std::string& note : found.notes()) c_.warn(name.ToString() + ": " + note);
       promoted_.push_back({table.catalog.row});
+      last_write_ids_[name] = table.write_ids.ids.high;
+    }
+    for (const auto& [name, table] : hive.tables()) {
+      if (const std::string late = table.FindLateWrite(); !late.empty() && !names.contains(name))
+        c_.warn(name.ToString() + ": " + late);
     }
     return absl::OkStatus();
   }
@@ -108,7 +115,7 @@ class HivePromotion {
   absl::StatusOr<v1::ReplicaChange> PromotionOf(const HiveTable& table, const TxnSnapshot& txns) {
     const TableRow& row = table.catalog.row;
     const auto replica = own_.find(row.name);
-    if (table.fence != owner_ || replica == own_.end() ||
+    if (table.fence != owner_ || !table.FindLateWrite().empty() || replica == own_.end() ||
         PropertyIgnoreCase(replica->second.properties, kDigestProperty) != table.digest)
       return CannotMove(row.name, "Hive has just changed it; stop Hive's writers, and try again");
     if (IsTransactional(row.kind)) {
@@ -132,10 +139,9 @@ class HivePromotion {
   absl::Status FenceAndCommit() {
     SKEP_ASSIGN_OR_RETURN(const auto probe, c_.Begin());
     SKEP_RETURN_IF_ERROR(ReplicaCommitter(c_.session, *probe).Probe());
-    for (const TableInfo& table : promoted_) {
+    for (const auto& [name, write_id] : last_write_ids_) {
       // LiftFences goes by the replicas.
-      if (own_.contains(table.name))
-        SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, table.name, owner_));
+      if (own_.contains(name)) SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_, write_id));
     }
     SKEP_RETURN_IF_ERROR(probe->Commit());
     SKEP_ASSIGN_OR_RETURN(const auto round, c_.RunRound());
@@ -161,21 +167,26 @@ class HivePromotion {
   absl::Status CallOffCleaner() {
     SKEP_ASSIGN_OR_RETURN(const bool is_hive3, IsHive3(c_.metastore));
     if (is_hive3) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
     SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
     HiveSnapshot hive(c_.metastore, c_.options.poll);
     SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
     for (const auto& [name, table] : hive.tables()) {
       const ValidIds& ids = table.write_ids.ids;
-      if (table.fence == owner_ && own_.contains(name) && !IsReplica(own_.at(name)) &&
-          !ids.aborted.empty())
-        SKEP_RETURN_IF_ERROR(c_.metastore.ForgetAbortedWrites(name, ids.high));
+      const auto own = own_.find(name);
+      if (table.fence != owner_ || own == own_.end() || IsReplica(own->second) ||
+          ids.aborted.empty() || c_.metastore.ForgetAbortedWrites(name, ids.high).ok())
+        continue;
+      // That call fails in Hive 4.0 on PostgreSQL. A drop has the same effect.
+      SKEP_RETURN_IF_ERROR(DefineInHive(c_, own->second, owner_));
+      SKEP_RETURN_IF_ERROR(
+          SetFence(c_.metastore, name, owner_, own->second.next_write_id.value() - 1));
     }
-    return absl::OkStatus();
+    return txn->Commit();
   }
 
   // The import brings what replicas lack: constraints, statistics and functions.
   absl::Status Finish() {
-    SKEP_RETURN_IF_ERROR(CallOffCleaner());
     SKEP_ASSIGN_OR_RETURN(
         const auto report,
         ImportMetastore(c_.session, c_.connection, {database_}, /*dry_run=*/false));
@@ -184,7 +195,7 @@ class HivePromotion {
         c_.warn(entry.name +
                 " may lack constraints or statistics until this is run again: " + entry.reason);
     }
-    return absl::OkStatus();
+    return CallOffCleaner();
   }
 
   Cutover& c_;
@@ -193,6 +204,7 @@ class HivePromotion {
   hive::CatalogDatabase definition_;
   std::map<TableName, TableInfo> own_;
   std::vector<TableInfo> promoted_;
+  std::map<TableName, int64_t> last_write_ids_;  // of those
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "client/metastore/all_write_ids.h"
 #include "client/metastore/fence.h"
 #include "client/metastore/table_import.h"
+#include "proto/hive/cloudera.h"
 #include "proto/hive/partition_codec.h"
 #include "proto/wire/table_wire.h"
 #include "storage/base/crc32c.h"
@@ -58,7 +59,7 @@ absl::StatusOr<FileSizes> SelectFiles(fs::FileSystem& fs,
 
 absl::StatusOr<bool> IsHive3(hive::MetastoreClient& metastore) {
   SKEP_ASSIGN_OR_RETURN(const std::string version, metastore.Version());
-  return version.starts_with("3.");
+  return version.starts_with("3.") && !hive::IsCdp(version);
 }
 
 TableName TableOf(const hive::CompactionEntry& entry) {
@@ -68,6 +69,17 @@ TableName TableOf(const hive::CompactionEntry& entry) {
 bool IsUnfinished(const hive::CompactionEntry& entry) {
   return entry.state == hive::kStateInitiated || entry.state == hive::kStateWorking ||
          entry.state == hive::kStateReady;
+}
+
+std::string HiveTable::FindLateWrite() const {
+  const ValidIds& ids = write_ids.ids;
+  const int64_t first = fenced_write_id.value_or(ids.high) + 1;
+  if (first > ids.high) return "";
+  return fmt::format(
+      "Hive has given out write ids from {} on since the promotion, and Skep does not have those "
+      "writes; stop that client, and look for its files with `skepctl show deltas {}`",
+      first,
+      catalog.row.name.ToString());
 }
 
 bool HiveSnapshot::IsUnfollowable(const absl::Status& error) {
@@ -86,7 +98,8 @@ bool HiveSnapshot::IsUnfollowable(const absl::Status& error) {
 
 absl::StatusOr<HiveTable> HiveSnapshot::ReadTable(const hive::Table& source) {
   HiveTable table{.identity = fmt::format("{}/{}", source.id, source.createTime),
-                  .fence = OwnerOfFence(source)};
+                  .fence = OwnerOfFence(source),
+                  .fenced_write_id = WriteIdOfFence(source)};
   SKEP_ASSIGN_OR_RETURN(table.catalog, DefinitionToImport(source));
   TableRow& row = table.catalog.row;
   if (IsTransactional(row.kind)) {
@@ -163,7 +176,8 @@ absl::Status HiveSnapshot::Take(const TableChoice& choice) {
         (entry.txnId > 0 && (entry.txnId > txns_.ids.high || txns_.ids.IsOpen(entry.txnId))))
       continue;
     compactions_.insert(entry.id);
-    table->second.digest += fmt::format(" {}", entry.id);
+    // Without the transaction, only its cleaning shows for certain that it has committed.
+    table->second.digest += fmt::format(" {}{}", entry.id, entry.txnId > 0 ? "" : entry.state);
   }
   for (auto& [name, table] : tables_) table.digest = fmt::format("{:08x}", Crc32c(table.digest));
   return absl::OkStatus();

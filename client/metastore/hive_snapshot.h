@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,12 +21,16 @@ namespace skep::client {
 
 struct HiveTable {
   hive::CatalogTable catalog;
-  std::string identity;                           // differs for a table that was created again
-  std::string fence = {};                         // its owner, if it has one
+  std::string identity;    // differs for a table that was created again
+  std::string fence = {};  // its owner, if it has one
+  std::optional<int64_t> fenced_write_id = {};
   std::vector<std::string> partition_names = {};  // sorted
   WriteIdSnapshot write_ids = {};
   // Changes with all that the metastore shows of the definition, the rows and their files.
   std::string digest = {};
+
+  // Describes a write that Hive has begun in spite of the fence. Empty without one.
+  std::string FindLateWrite() const;
 };
 
 struct HivePartitions {

@@ -100,6 +100,10 @@ class Cutover(CutoverTest):
         directory, table = self.filled(), f"{self.db}.t"
         self.ctl(*self.move("promote"))
         late = shutil.copytree(next(directory.glob("delta_0000001_*")), directory / "delta_0000005_0000005_0001")
+        self.write("t")
+        self.assertIn("write ids from 5 on", self.replicate()["t"])
+        self.assertIn("write ids from 5 on", self.try_ctl(*self.move("promote", "--dry-run")).stderr)
+        self.assertRegex(self.ctl("show", "deltas", table), f"(?i){late.name} .*open")
         self.fails(late.name, *self.move("failback"))
         self.stop_daemon()
         self.start_daemon()  # instead of waiting for the hourly sweep

@@ -128,6 +128,16 @@ class Vendors(MetastoreTest):
         self.replicate()
         self.assert_rows(f"{self.db}.t", [])
 
+    def test_cdp_is_left_by_an_import(self):
+        self.use(Cdp)
+        self.filled(second="abort")
+        self.replicate()
+        for command in "promote", "failback":
+            self.fails("drop the replicas, and use `skepctl import", command, f"{self.db}.*", "--metastore", self.proxy.uri, "--yes")
+        self.ctl("sql", f"DROP DATABASE {self.db} CASCADE")
+        self.ctl("import", "--metastore", self.proxy.uri)
+        self.assert_rows(f"{self.db}.t", ROWS_WITHOUT_SECOND)
+
     def test_the_worker_compacts_for_cdp_and_leaves_the_cleaning(self):
         self.use(Cdp)
         directory = self.filled()

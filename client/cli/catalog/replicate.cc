@@ -4,7 +4,6 @@
 #include <chrono>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -141,7 +140,7 @@ absl::Status FollowMetastore(Run& run,
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
   client::MetastoreFollower follower(*session, run.io().fs, options.metastore, replication);
   std::optional<MonoTime> due;
-  std::set<TableName> skipped;
+  std::map<TableName, std::string> skipped;  // and why
   const auto step = [&]() -> absl::Status {
     follower.Poll();
     const MonoTime now = run.io().clock.MonoNow();
@@ -151,7 +150,7 @@ absl::Status FollowMetastore(Run& run,
     for (const client::ReplicatedTable& table : tables) {
       if (table.outcome != ReplicaOutcome::kSkipped) {
         skipped.erase(table.name);
-      } else if (skipped.insert(table.name).second && !first) {
+      } else if (std::exchange(skipped[table.name], table.reason) != table.reason && !first) {
         run.Warn(table.name.ToString() + " is skipped, because " + Printable(table.reason));
       }
     }
