@@ -21,8 +21,15 @@ add_custom_target(metastore_python ALL DEPENDS hive_setup/Setup.py)
 skep_python_tests(metastore_mock PYTHON "${SKEP_THRIFT_PYTHON}" PATH tests/remote "${CMAKE_CURRENT_BINARY_DIR}" tests/thrift
                   ENVIRONMENT SKEP_TEST_WITH_HIVE=0)
 skep_python_test(metastore_hive interop test_hive_compactor test_hive_security
-                 AGAIN test_worker test_services test_import test_follower test_remote_tables ENVIRONMENT SKEP_TEST_WITH_HIVE=1)
-skep_python_test(metastore_hive_follower interop test_random_follower ENVIRONMENT SKEP_TEST_WITH_HIVE=1)
+                 AGAIN test_worker test_services test_import test_follower test_cutover test_remote_tables ENVIRONMENT SKEP_TEST_WITH_HIVE=1)
+skep_python_test(metastore_hive3_follower interop test_hive3_follower ENVIRONMENT SKEP_TEST_WITH_HIVE=1)
+foreach(site Hive4 OnHdfs OnS3)
+  string(TOLOWER ${site} name)
+  skep_python_test(metastore_live_${name} interop test_live_hive.${site})
+endforeach()
+skep_python_test(metastore_live_hive3 interop test_live_hive.Hive3
+                 LAUNCHER "${PROJECT_SOURCE_DIR}/tests/interop/isolated.sh" hiveserver3,metastore3,trino,java25)
+set_property(DIRECTORY APPEND PROPERTY SKEP_TAKEN_TESTS test_live_hive)
 foreach(database postgres mariadb)
   skep_python_test(metastore_hive3_${database} interop test_hive3_worker test_hive3_engines
                    ENVIRONMENT SKEP_TEST_WITH_HIVE=1 SKEP_TEST_DATABASE=${database})

@@ -2,7 +2,7 @@
 # tests/interop/servers.sh. HiveSessions.java describes the protocol.
 #
 # SKEP_HIVE_WAREHOUSE is the metastore's warehouse directory. SKEP_HIVE_LOG names a file for Hive's log, to keep it when
-# the server stops. SKEP_HIVE_TXN_TIMEOUT sets how often it heartbeats, for a metastore with a short timeout.
+# the server stops.
 # shellcheck shell=bash disable=SC2034,SC2154
 hive=4.1.0 hadoop=3.4.1
 pin=$hive-$hadoop
@@ -25,7 +25,6 @@ start() {
   local property site=(
     hive.metastore.uris="${SKEP_HIVE_METASTORE:?}" hive.metastore.warehouse.dir="file:${SKEP_HIVE_WAREHOUSE:?}"
     hive.txn.manager=org.apache.hadoop.hive.ql.lockmgr.DbTxnManager hive.support.concurrency=true
-    hive.txn.timeout="${SKEP_HIVE_TXN_TIMEOUT:-300s}"
     hive.exec.scratchdir="$state/scratch" hadoop.tmp.dir="$state/tmp"
     mapreduce.jobtracker.staging.root.dir="$state/staging"
     # Every task runs in this JVM. A map join would start another.

@@ -2,7 +2,7 @@
 # is SKEP_HIVE_WAREHOUSE. A recipe for tests/interop/servers.sh. JdbcSessions.java is its client.
 #
 # SKEP_HIVE_SITE and SKEP_HIVE_CORE_SITE add settings, one NAME=VALUE a line, and SKEP_HIVE_JVM adds options of the JVM, one
-# a line. SKEP_HIVE_LOG names a file for Hive's log, to keep it when the server stops.
+# a line. SKEP_HIVE_CLASSPATH adds jars. SKEP_HIVE_LOG names a file for Hive's log, to keep it when the server stops.
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=metastore.sh
 source "$here/servers/metastore.sh"  # for its helpers
@@ -56,9 +56,10 @@ start_hiveserver() {
   cd "$state" || return
   spawn hiveserver "$jdk/bin/java" -Xmx2g -Xverify:none -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
     -XX:ReservedCodeCacheSize=256M -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Djava.io.tmpdir="$state/tmp" \
-    "${options[@]}" -cp "$state/conf:$path" org.apache.hive.service.server.HiveServer2
-  "$jdk/bin/javac" -proc:none -cp "$(printf '%s:' "$cache"/lib/jackson-*.jar)" -d "$state/client" \
-    "$here/servers/JdbcSessions.java"
+    "${options[@]}" -cp "$state/conf:$path:${SKEP_HIVE_CLASSPATH:-}" org.apache.hive.service.server.HiveServer2
+  "$jdk/bin/javac" -proc:none -cp "$(printf '%s:' "$cache"/lib/jackson-*.jar "$cache"/first/*)" -d "$state/client" \
+    "$here"/servers/{JdbcSessions,FailingHook}.java
+  mv "$state/client/FailingHook.class" "$state/conf"
   wait_for 300 is_listening "$port"
   publish SKEP_TEST_HIVESERVER "jdbc:hive2://localhost:$port/default"
   publish SKEP_TEST_HIVESERVER_JAVA "$jdk/bin/java"

@@ -4,9 +4,10 @@
 #   compactor   run Hive's own initiator and cleaner; the initiator takes requests back after 20 seconds
 #   tls         serve TLS with a new self-signed certificate
 #   kerberos    authenticate with Kerberos; needs the variables of `servers.sh start kdc`
-#   postgres    use the database of `servers.sh start postgres` and the optimising compiler
+#   postgres    use the database of `servers.sh start postgres`; without compactor, also the optimising compiler
 #   privacy     with kerberos: also encrypt
 # SKEP_METASTORE_DATABASE names a directory for the database, to keep it when the server stops.
+# SKEP_HIVE_CORE_SITE adds settings of Hadoop, one NAME=VALUE a line, and SKEP_METASTORE_CLASSPATH adds jars.
 # shellcheck shell=bash disable=SC2034,SC2154
 hive=4.0.1 hadoop=3.4.2
 pin=$hive-$hadoop
@@ -41,6 +42,7 @@ start() {
   need java "install the package openjdk-17-jre-headless"
   local port core=(hadoop.tmp.dir="$state/tmp") options=()
   port="$(free_ports 1)"
+  mapfile -t -O 1 core < <(printf %s "${SKEP_HIVE_CORE_SITE:-}")
   mkdir "$state/conf" "$state/warehouse"
   local database="${SKEP_METASTORE_DATABASE:-$state/db}"
   [[ -d "$database" ]] || cp -r "$cache/template" "$database"
@@ -60,8 +62,11 @@ start() {
   if with postgres; then
     psql --quiet --output=/dev/null "$SKEP_TEST_POSTGRES" \
       --file="$cache/hive/scripts/metastore/upgrade/postgres/hive-schema-4.0.0.postgres.sql"
-    site+=(javax.jdo.option.Connection{URL="jdbc:$SKEP_TEST_POSTGRES",DriverName=org.postgresql.Driver,UserName=hive}
-      {hive,metastore}.txn.timeout=300s metastore.acid.housekeeper.interval=60s)
+    site+=(javax.jdo.option.Connection{URL="jdbc:$SKEP_TEST_POSTGRES",DriverName=org.postgresql.Driver,UserName=hive})
+    publish SKEP_TEST_METASTORE_JDBC "$(echo "$cache"/hive/lib/postgresql-*.jar)"
+  fi
+  if with postgres && ! with compactor; then
+    site+=({hive,metastore}.txn.timeout=300s metastore.acid.housekeeper.interval=60s)
     options+=(-XX:TieredStopAtLevel=4)
   fi
   if with tls; then
@@ -87,7 +92,7 @@ start() {
   cd "$state" || return
   spawn metastore java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
     --add-opens=java.base/java.{lang,net,util}=ALL-UNNAMED "${options[@]}" \
-    -cp "$state/conf:$cache/hive/lib/*:$cache/hive-exec-$hive.jar:$cache/lib/*" \
+    -cp "$state/conf:$cache/hive/lib/*:$cache/hive-exec-$hive.jar:$cache/lib/*:${SKEP_METASTORE_CLASSPATH:-}" \
     org.apache.hadoop.hive.metastore.HiveMetaStore -p "$port"
   wait_for 180 is_listening "$port"
   publish SKEP_TEST_METASTORE "thrift://localhost:$port"

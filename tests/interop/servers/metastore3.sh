@@ -3,15 +3,16 @@
 # It needs the variables of `servers.sh start postgres` or `mariadb`. The initiator takes a request back after 6 seconds
 # without a sign of its worker.
 # With SKEP_METASTORE_WITH=listener it keeps a notification log, compacts nothing, and has the optimising compiler.
+# With SKEP_METASTORE_WITH=worker it runs compactions itself, with MapReduce in local mode.
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=metastore.sh
 source "$here/servers/metastore.sh"  # for its helpers
 hive=3.1.3 hadoop=3.4.2 calcite=1.16.0 postgres=42.5.1 mariadb=2.7.12
-pin=$hive-$hadoop-$calcite-$postgres-$mariadb-listener
+pin=$hive-$hadoop-$calcite-$postgres-$mariadb-worker
 
 fetch() {
   need javac "install the package openjdk-17-jdk-headless"
-  maven_fetch "$cache/lib" org.apache.hadoop:hadoop-{common,hdfs-client,mapreduce-client-core}:$hadoop \
+  maven_fetch "$cache/lib" org.apache.hadoop:hadoop-{common,hdfs-client,mapreduce-client-{core,common}}:$hadoop \
     commons-collections:commons-collections:3.2.2 org.postgresql:postgresql:$postgres \
     org.mariadb.jdbc:mariadb-java-client:$mariadb com.lmax:disruptor:3.4.4
   rm "$cache"/lib/*reload4j*.jar  # the metastore logs through Log4j 2
@@ -27,7 +28,7 @@ fetch() {
     sed 's/InetSocketAddress(portNum)/InetSocketAddress("127.0.0.1", portNum)/' >"$cache/SecurityUtils.java"
   grep -qF '"127.0.0.1", portNum' "$cache/SecurityUtils.java" || fail "cannot bind $name to loopback"
   rm "$cache"/*.tar.gz "$cache"/*-sources.jar
-  javac -proc:none -cp "$cache/hive/lib/*:$cache/lib/*" -d "$cache/loopback" "$cache/SecurityUtils.java"
+  javac --release 8 -proc:none -cp "$cache/hive/lib/*:$cache/lib/*" -d "$cache/loopback" "$cache/SecurityUtils.java"
 }
 
 start() {
@@ -43,7 +44,7 @@ start() {
     javax.jdo.option.Connection{URL="jdbc:$url&amp;password=",DriverName="$driver",UserName=hive}
     {hive.,}metastore.warehouse.dir="file:$state/warehouse"
   )
-  local compiler=1
+  local compiler=1 java=(java --add-opens=java.base/java.{lang,net,util}"=ALL-UNNAMED")
   if with listener; then
     compiler=4
     site+=(metastore.transactional.event.listeners=org.apache.hive.hcatalog.listener.DbNotificationListener
@@ -53,13 +54,19 @@ start() {
       hive.compactor.{check.interval=1s,cleaner.run.interval=300ms,worker.timeout=6s}
       {hive,metastore}.{txn.timeout=12s,timedout.txn.reaper.interval=1s})
   fi
+  if with worker; then
+    # Only on Java 8 can it decode the filters of partitions that HiveServer2 sends.
+    "$here/servers.sh" fetch java8
+    java=("$cache/../java8/env/bin/java" -Xverify:none)
+    site+=({hive,metastore}.compactor.worker.threads=1 hive.compactor.worker.timeout=300s
+      mapreduce.{client.completion.pollinterval=10,jobtracker.staging.root.dir="$state/tmp"})
+  fi
   site_xml hadoop.tmp.dir="$state/tmp" >"$state/conf/core-site.xml"
   site_xml "${site[@]}" | tee "$state/conf/hive-site.xml" >"$state/conf/metastore-site.xml"
   printf '%s\n' appender.out.{type=Console,name=out,layout.type=PatternLayout,'layout.pattern=%d %p %c{1}: %m%n'} \
     rootLogger.{level=warn,appenderRef.out.ref=out} >"$state/conf/metastore-log4j2.properties"
   cd "$state" || return
-  spawn metastore java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=$compiler \
-    --add-opens=java.base/java.{lang,net,util}=ALL-UNNAMED \
+  spawn metastore "${java[@]}" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=$compiler \
     -cp "$state/conf:$cache/loopback:$cache/hive/lib/*:$cache/*:$cache/lib/*" \
     org.apache.hadoop.hive.metastore.HiveMetaStore -p "$port"
   wait_for 180 is_listening "$port"
