@@ -11,6 +11,7 @@
 #include "proto/hive/cloudera.h"
 #include "proto/hive/partition_codec.h"
 #include "proto/wire/table_wire.h"
+#include "storage/acid/obsolete.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -34,14 +35,31 @@ bool HasOutput(const hive::CompactionEntry& entry) {
   return entry.state == hive::kStateReady || entry.state == hive::kStateSucceeded;
 }
 
-absl::StatusOr<FileSizes> SelectFiles(fs::FileSystem& fs,
-                                      const std::string& directory,
-                                      const HiveTable& table,
-                                      const TxnSnapshot& txns) {
+struct SelectedFiles {
+  FileSizes files;
+  bool has_fresh_output = false;  // of Hive 3's compactor, beside its inputs
+};
+
+bool HasFreshOutput(const acid::Listing& listing) {
+  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
+    const bool is_output =
+        dir.name.kind == acid::DirKind::kBase ? dir.IsCompactedBase() : !dir.name.statement;
+    return is_output && dir.name.visibility.is_none() &&
+           std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& other) {
+             return other.name.max_write_id < dir.name.max_write_id &&
+                    acid::Covers(dir.name, other.name);
+           });
+  });
+}
+
+absl::StatusOr<SelectedFiles> SelectFiles(fs::FileSystem& fs,
+                                          const std::string& directory,
+                                          const HiveTable& table,
+                                          const TxnSnapshot& txns) {
   const absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, directory);
   // As in Hive, a partition without a directory has no rows.
   if (absl::IsNotFound(listing.status()) && absl::IsNotFound(fs.Stat(directory).status()))
-    return FileSizes();
+    return SelectedFiles();
   SKEP_RETURN_IF_ERROR(listing.status());
   for (const acid::AcidDir& dir : listing->dirs) {
     if (table.fence.empty() || dir.name.max_write_id <= table.write_ids.ids.high) continue;
@@ -52,7 +70,9 @@ absl::StatusOr<FileSizes> SelectFiles(fs::FileSystem& fs,
   }
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(*listing, table.write_ids, {txns}));
-  return table::ListDataFiles(fs, directory, selection, table.catalog.row.kind);
+  SKEP_ASSIGN_OR_RETURN(FileSizes files,
+                        table::ListDataFiles(fs, directory, selection, table.catalog.row.kind));
+  return SelectedFiles{std::move(files), HasFreshOutput(*listing)};
 }
 
 }  // namespace
@@ -225,14 +245,17 @@ absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListDirectories(
   std::map<std::string, FileSizes> all;
   for (size_t first = 0; first < names.size(); first += kBatch) {
     SKEP_RETURN_IF_ERROR(poll_());
-    std::vector<FileSizes> files(std::min(kBatch, names.size() - first));
+    std::vector<SelectedFiles> files(std::min(kBatch, names.size() - first));
     SKEP_RETURN_IF_ERROR(
         table::ForEachRequest(row.location, files.size(), [&](size_t i) -> absl::Status {
           const std::string directory = PartitionDirectory(row.location, names[first + i]);
           SKEP_ASSIGN_OR_RETURN(files[i], SelectFiles(fs, directory, table, txns_));
           return absl::OkStatus();
         }));
-    for (size_t i = 0; i < files.size(); ++i) all[names[first + i]] = std::move(files[i]);
+    for (size_t i = 0; i < files.size(); ++i) {
+      all[names[first + i]] = std::move(files[i].files);
+      if (files[i].has_fresh_output) fresh_outputs_.emplace(row.name, names[first + i]);
+    }
   }
   return all;
 }
@@ -276,6 +299,10 @@ absl::Status HiveSnapshot::CheckNotCleaned(const std::set<TableName>& tables) {
   for (const hive::CompactionEntry& entry : compactions) {
     if (HasOutput(entry) && !compactions_.contains(entry.id) && tables.contains(TableOf(entry)))
       return ChangedDuringRound(TableOf(entry), "compacted");
+    // Hive 3 renames a delta and its delete delta into place one after the other.
+    if (entry.state == hive::kStateWorking &&
+        fresh_outputs_.contains({TableOf(entry), entry.partitionname}))
+      return ChangedDuringRound(TableOf(entry), "been compacting");
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -66,7 +67,7 @@ class HiveSnapshot {
   // kSnapshotTooOld.
   absl::Status CheckNotBeingTruncated(const TableName& table);
   // After ListFiles of these tables. Errors: kSnapshotTooOld if Hive's cleaner may have removed
-  // files that the snapshot selects.
+  // files that the snapshot selects, or its compactor may have put only some in place.
   absl::Status CheckNotCleaned(const std::set<TableName>& tables);
 
   // Whether the error lies in a table's definition or layout, and would come again.
@@ -85,7 +86,8 @@ class HiveSnapshot {
   std::map<TableName, HiveTable> tables_;
   std::map<TableName, std::string> skipped_;
   TxnSnapshot txns_;
-  std::set<int64_t> compactions_;  // whose outputs the snapshot sees
+  std::set<int64_t> compactions_;                              // whose outputs the snapshot sees
+  std::set<std::pair<TableName, std::string>> fresh_outputs_;  // listed partitions that have one
 };
 
 // Hive 3 cannot read the names of Hive 4's compactions, and its cleaner waits only for locks.

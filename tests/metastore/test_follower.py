@@ -94,6 +94,15 @@ class Follower(FollowerTest):
         self.replicate()
         self.assert_rows(f"{self.db}.t", ROWS)
 
+    def test_half_an_output_of_hive_3_is_not_taken(self):
+        directory = self.filled()
+        self.replicate()
+        self.request()
+        self.hms.find_next_compact2(hive.FindNextCompactRequest("worker", "3.1", self.db))
+        shutil.copytree(next(directory.glob("delta_0000001_*")), directory / "delta_0000001_0000004")
+        self.assertIn("Hive has been compacting", self.try_ctl(*self.command()).stderr)
+        self.assert_rows(f"{self.db}.t", ROWS)
+
     def test_a_round_starts_again_after_a_compaction_or_a_drop(self):
         directory, other = self.filled(), self.define("other")
         self.proxy.after["get_valid_write_ids"] = lambda: [shutil.rmtree(path) for path in self.compact_in_hive(directory)[:2]]
