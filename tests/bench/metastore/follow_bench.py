@@ -1,0 +1,101 @@
+#!/usr/bin/python3
+"""Times `skepctl replicate --metastore` against Hive 4's metastore on PostgreSQL.
+
+`round` has 1,000 tables of 100 partitions, and times rounds after one commit. `read` times a query on a replica, and on a
+table of Skep's own with the same files.
+"""
+
+import argparse
+import itertools
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+import unittest
+from pathlib import Path
+
+PARSER = argparse.ArgumentParser(description=__doc__)
+PARSER.add_argument("build_directory", type=Path)
+PARSER.add_argument("--case", action="append", choices=["round", "read"], help="may be repeated; by default both run")
+ARGUMENTS = PARSER.parse_args()
+BUILD = ARGUMENTS.build_directory.resolve()
+TESTS = Path(__file__).resolve().parents[2]
+os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl")
+sys.path += [f"{top}/{name}" for top in (TESTS, BUILD / "tests") for name in ("tables", "metastore")]
+
+from harness import SKEPCTL
+from metastore_harness import MetastoreTest
+from metastore_servers import connected, running
+
+TABLES, PARTITIONS, RUNS = 1000, 100, 7
+# Through Thrift, so many partitions would take a quarter of an hour.
+ADD_PARTITIONS = f"""
+CREATE TEMP TABLE n AS SELECT 1e6::int + row_number() OVER () AS id, p, "TBL_ID", s.* FROM "TBLS" JOIN "SDS" s USING ("SD_ID"),
+  generate_series(1, {PARTITIONS}) p WHERE "TBL_NAME" LIKE 'many%';
+INSERT INTO "SERDES" ("SERDE_ID", "SLIB") SELECT id, "SLIB" FROM n JOIN "SERDES" USING ("SERDE_ID");
+INSERT INTO "SDS" ("SD_ID", "SERDE_ID", "LOCATION", "CD_ID", "INPUT_FORMAT", "OUTPUT_FORMAT", "NUM_BUCKETS", "IS_COMPRESSED", "IS_STOREDASSUBDIRECTORIES")
+  SELECT id, id, "LOCATION" || '/p=' || p, "CD_ID", "INPUT_FORMAT", "OUTPUT_FORMAT", -1, false, false FROM n;
+INSERT INTO "PARTITIONS" ("PART_ID", "SD_ID", "TBL_ID", "PART_NAME", "CREATE_TIME", "LAST_ACCESS_TIME") SELECT id, id, "TBL_ID", 'p=' || p, 1, 0 FROM n;
+INSERT INTO "PARTITION_KEY_VALS" ("PART_ID", "PART_KEY_VAL", "INTEGER_IDX") SELECT id, p, 0 FROM n;
+ANALYZE;"""
+
+
+def spread(values):
+    return f"{statistics.median(values):.2f} ({min(values):.2f}-{max(values):.2f})"
+
+
+class Follow(MetastoreTest):
+    hive_warehouse = "hive"
+
+    @classmethod
+    def open_metastore(cls):
+        cls.postgres = cls.enterClassContext(running("postgres"))
+        uri = cls.enterClassContext(running("metastore", "postgres", cls.postgres))["SKEP_TEST_METASTORE"]
+        return cls.enterClassContext(connected(uri)), uri
+
+    def setUp(self):
+        self.create_database()
+        self.replicate = ["replicate", f"{self.db}.*", "--metastore", self.direct_uri]
+
+    def test_round(self):
+        for table in range(TABLES):
+            directory = self.define(f"many{table}", partitioned=True)
+            for partition in range(PARTITIONS):
+                (directory / f"p={partition + 1}").mkdir()
+        subprocess.run(self.postgres["SKEP_TEST_SQL"], shell=True, input=ADD_PARTITIONS, text=True, check=True)
+        follower = self.enterContext(subprocess.Popen([SKEPCTL, *self.replicate, "--every", "1ms"], text=True, env=self.env, stdout=subprocess.PIPE))
+        self.addCleanup(follower.kill)
+        # One round follows another, and reads its write ids last. So it finds the commit that is made as it begins.
+        ends = [time.monotonic()]
+        for run in range(RUNS + 1):
+            lines = [follower.stdout.readline() for _ in range(1 if run else TABLES)]
+            ends.append(time.monotonic())
+            self.assertIn(f".many{run - 1}: updated" if run else "created", lines[-1])
+            self.write(f"many{run}", self.root / f"many{run}/p=1", partition="p=1")
+        first, *later = (end - start for start, end in itertools.pairwise(ends))
+        print(f"first round: {first:.0f} s; a round after one commit: {spread(later)} s (at most 5)")
+
+    def test_read(self):
+        self.ctl("sql", "CREATE TABLE d.own (k int, s string) PARTITIONED BY (p string);"
+                        "CREATE TABLE d.n AS SELECT pos FROM (SELECT posexplode(split(space(999), ' '))) t;" +
+                 "INSERT INTO d.own SELECT a.pos * 1000 + b.pos, concat('s', b.pos), a.pos % 20 FROM d.n a, d.n b;" * 10 +
+                 "DELETE FROM d.own WHERE k % 100 = 0")
+        self.define("t", partitioned=True)
+        for directory in self.location("d.own").glob("p=*"):
+            shutil.copytree(directory, self.add_partition("t", directory.name[2:]), dirs_exist_ok=True)
+        for _ in range(11):
+            self.write("t")
+        self.ctl(*self.replicate)
+        answers = set()
+
+        def seconds(table):
+            start = time.monotonic()
+            answers.add(self.ctl("sql", "-q", f"SELECT count(*), sum(k), max(s) FROM {table}"))
+            return time.monotonic() - start
+        print(f"speed of a replica / an own table: {spread([seconds('d.own') / seconds(f'{self.db}.t') for _ in range(3 * RUNS)])} (at least 0.9)")
+        self.assertEqual(len(answers), 1)
+
+
+unittest.main(argv=[sys.argv[0], *(f"Follow.test_{case}" for case in ARGUMENTS.case or ["read", "round"])])
