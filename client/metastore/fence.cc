@@ -46,9 +46,7 @@ void PutParameter(hive::Table& table, const std::string& key, std::string_view v
   if (!value.empty()) table.parameters.emplace(key, value);
 }
 
-// A materialized view keeps its own.
 void SetViewText(hive::Table& table, const std::string& text) {
-  if (table.tableType == "MATERIALIZED_VIEW") return;
   table.viewOriginalText = table.viewExpandedText = text;
   table.__isset.viewOriginalText = table.__isset.viewExpandedText = !text.empty();
 }

@@ -150,9 +150,10 @@ absl::StatusOr<std::string> FilesForHive::Prepare(const TableName& name) {
   SKEP_ASSIGN_OR_RETURN(const auto records, ReadFileRecords(core, table_.id, on_disk));
   std::ranges::sort(live);
   for (size_t i = 0; i < on_disk.size(); ++i) {
-    if (table_.partitioned() && !records[i].files.empty() &&
+    // Its empty base stays for as long as its trash does, and means nothing to Hive.
+    if (table_.partitioned() && records[i].files.size() > 1 &&
         !std::ranges::binary_search(live, on_disk[i]))
-      return "the removal of the dropped partition " + Printable(ObjectName(name, on_disk[i])) +
+      return "the cleaning of the dropped partition " + Printable(ObjectName(name, on_disk[i])) +
              "; see `skepctl doctor`";
     SKEP_ASSIGN_OR_RETURN(const std::string own, PreparePartition(on_disk[i]));
     if (awaited.empty()) awaited = own;

@@ -7,10 +7,12 @@
 #include "client/metastore/hive_definition.h"
 #include "proto/hive/constraint_conversion.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/hive_view.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/in_place_replica.h"
 
 namespace skep::client {
@@ -21,12 +23,15 @@ absl::Status CheckHiveCanKeep(const TableInfo& table) {
     return CannotMove(
         table.name,
         "it is a materialized view; drop it here, and create it again in Hive afterwards");
-  const bool is_by_name = table.format == FileFormat::kOrc &&
-                          ColumnMatchingOf(table.format, table.properties) == ColumnMatching::kName;
-  if (!is_by_name) return absl::OkStatus();
-  return CannotMove(
-      table.name,
-      "its columns are matched by name, which Hive would ignore; unset skep.column.matching");
+  Properties known = table.properties;
+  std::erase_if(known, [](const auto& one) {
+    return AsciiEqualsIgnoreCase(one.first, kColumnMatchingProperty);
+  });
+  const auto is_by_name = [&](const Properties& properties) {
+    return ColumnMatchingOf(table.format, properties) == ColumnMatching::kName;
+  };
+  if (is_by_name(known) == is_by_name(table.properties)) return absl::OkStatus();
+  return CannotMove(table.name, "Hive would ignore its skep.column.matching; unset that");
 }
 
 class HiveFailback {

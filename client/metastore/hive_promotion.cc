@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hive_view.h"
 #include "storage/model/in_place_replica.h"
 
 namespace skep::client {
@@ -65,6 +66,11 @@ class HivePromotion {
                                                    const TxnSnapshot& txns) {
     SKEP_RETURN_IF_ERROR(c_.options.poll());
     TableRow row = table.catalog.row;
+    // Behind a fence, Hive could drop neither it nor its sources.
+    if (IsHiveView(row.properties))
+      return CannotMove(
+          row.name,
+          "it is a materialized view; drop it in Hive, and create it again in Skep afterwards");
     if (!IsTransactional(row.kind)) return v1::InspectTableResponse();
     row.properties[kFollowedMetastoreProperty] = c_.connection.uris;
     v1::InspectTableRequest inspect;

@@ -182,6 +182,40 @@ class Hive4Names(CutoverTest):
         self.assert_dump(kept, [*ROWS, NEW_ROW])
 
 
+class WithTrash(CutoverTest):
+    daemon_options = ()
+
+    def test_a_dropped_partition_does_not_wait_for_its_trash(self):
+        self.define("t", partitioned=True)
+        self.write("t", self.add_partition("t", "a"))
+        self.ctl(*self.move("promote"))
+        self.sql("ALTER TABLE t DROP PARTITION (p = 'a')")
+        self.ctl(*self.move("failback"))
+        self.assertEqual(self.hms.get_partition_names(self.db, "t", -1), [])
+        self.assert_dump(self.root / "t/p=a", [])
+        self.ctl(*self.move("promote"))
+        self.assertEqual(self.sql("INSERT INTO t VALUES (9, 'z', 'a'); SELECT * FROM t").split()[1:], ["9,z,a"])
+
+
+class Refusals(CutoverTest):
+    def test_a_materialized_view_is_not_fenced(self):
+        self.filled()
+        self.define("m", kind="MATERIALIZED_VIEW")
+        self.fails("drop it in Hive", *self.move("promote"))
+        self.hms.drop_table(self.db, "m", True)
+        self.ctl(*self.move("promote"))
+        self.assertEqual(self.writers("t"), "Skep")
+
+    def test_a_matching_of_columns_that_hive_would_ignore(self):
+        self.ctl("sql", f"CREATE DATABASE {self.db}")
+        for form, matching in ("orc", "name"), ("parquet", "position"):
+            self.sql(f"CREATE TABLE t_{form} (k int) STORED AS {form} TBLPROPERTIES ('skep.column.matching' = '{matching}')")
+            self.fails("skep.column.matching; unset that", *self.move("failback"))
+            self.sql(f"ALTER TABLE t_{form} UNSET TBLPROPERTIES ('skep.column.matching')")
+            self.ctl(*self.move("failback"))
+            self.assertEqual(self.writers(f"t_{form}"), "Hive")
+
+
 class OutsideTheRoots(CutoverTest):
     hive_warehouse = "hive"
 

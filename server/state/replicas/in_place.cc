@@ -14,11 +14,10 @@ namespace skep::state {
 namespace {
 
 bool HasUnfinishedWork(const State::Impl& s, TableId table) {
-  return !s.registry.DroppedPartitions(table).empty() ||
-         std::ranges::any_of(s.queue.OfTable(table), [&](CompactionId id) {
-           const CompactionState state = s.queue.Find(id)->state;
-           return state == CompactionState::kWorking || state == CompactionState::kReadyForCleaning;
-         });
+  return std::ranges::any_of(s.queue.OfTable(table), [&](CompactionId id) {
+    const CompactionState state = s.queue.Find(id)->state;
+    return state == CompactionState::kWorking || state == CompactionState::kReadyForCleaning;
+  });
 }
 
 void TakeFromHive(State::Impl& s, TableRow& row, const TableRow& found, Unit& unit) {
