@@ -125,22 +125,12 @@ absl::StatusOr<std::string> FilesForHive::PreparePartition(const std::string& pa
   return awaited;
 }
 
-absl::StatusOr<std::string> FilesForHive::Prepare(const TableName& name) {
-  SKEP_ASSIGN_OR_RETURN(std::string awaited, FindCompaction(name));
-  if (!awaited.empty()) return awaited;
-  SKEP_RETURN_IF_ERROR(CheckAgainstRecord(c_.session, name));
-  SKEP_ASSIGN_OR_RETURN(const auto txn, c_.session.Begin({.mode = TransactionMode::kReadOnly}));
-  TransactionCore& core = *txn->core();
-  SKEP_ASSIGN_OR_RETURN(table_, core.GetTable(name));
-  SKEP_ASSIGN_OR_RETURN(write_ids_, core.GetValidWriteIds(name));
-  if (!write_ids_.ids.open.empty() && !c_.options.dry_run)
-    return "the writers of " + name.ToString();
-  SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core.GetTxnSnapshot());
-  visibility_ = {txns, table_.adopted_txn_bound, table_.adopted_aborted_txns};
+absl::StatusOr<std::string> FilesForHive::PreparePartitions(TransactionCore& core) {
   SKEP_ASSIGN_OR_RETURN(is_hive3_, IsHive3(c_.metastore));
   SKEP_ASSIGN_OR_RETURN(hive_txns_, c_.metastore.GetTxns());
   SKEP_RETURN_IF_ERROR(CheckWarehouse(c_.session, c_.fs, table_));
-
+  const TableName& name = table_.name;
+  std::string awaited;
   // A directory that only an aborted write has made may become a partition in Hive later.
   SKEP_ASSIGN_OR_RETURN(
       auto on_disk,
@@ -158,6 +148,22 @@ absl::StatusOr<std::string> FilesForHive::Prepare(const TableName& name) {
     SKEP_ASSIGN_OR_RETURN(const std::string own, PreparePartition(on_disk[i]));
     if (awaited.empty()) awaited = own;
   }
+  return awaited;
+}
+
+absl::StatusOr<std::string> FilesForHive::Prepare(const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(std::string awaited, FindCompaction(name));
+  if (!awaited.empty()) return awaited;
+  SKEP_RETURN_IF_ERROR(CheckAgainstRecord(c_.session, name));
+  SKEP_ASSIGN_OR_RETURN(const auto txn, c_.session.Begin({.mode = TransactionMode::kReadOnly}));
+  TransactionCore& core = *txn->core();
+  SKEP_ASSIGN_OR_RETURN(table_, core.GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(write_ids_, core.GetValidWriteIds(name));
+  if (!write_ids_.ids.open.empty() && !c_.options.dry_run)
+    return "the writers of " + name.ToString();
+  SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core.GetTxnSnapshot());
+  visibility_ = {txns, table_.adopted_txn_bound, table_.adopted_aborted_txns};
+  SKEP_ASSIGN_OR_RETURN(awaited, PreparePartitions(core));
   SKEP_RETURN_IF_ERROR(txn->Commit());
   return awaited;
 }

@@ -28,6 +28,7 @@ class FilesForHive {
   absl::StatusOr<std::string> Prepare(const TableName& name);
 
  private:
+  absl::StatusOr<std::string> PreparePartitions(TransactionCore& core);
   absl::StatusOr<std::string> PreparePartition(const std::string& partition);
   absl::Status RemoveAborted(const std::string& directory, const acid::Selection& selection);
   absl::StatusOr<acid::Visibility::Answer> JudgeInHive(TxnId compaction);

@@ -86,12 +86,18 @@ absl::StatusOr<std::vector<ReplicatedTable>> MetastoreFollower::Attempt() {
   if (!options_.dry_run) SKEP_RETURN_IF_ERROR(hold_.BeginRound());
   HiveSnapshot hive(metastore_, poll);
   SKEP_RETURN_IF_ERROR(hive.Take(options_.tables));
+  return Follow(*txn, hive, began);
+}
+
+absl::StatusOr<std::vector<ReplicatedTable>> MetastoreFollower::Follow(Transaction& txn,
+                                                                       HiveSnapshot& hive,
+                                                                       MonoTime began) {
   const bool lists_all = !listed_all_ || began - *listed_all_ >= std::chrono::hours(1);
   if (lists_all) listed_.clear();
   SKEP_RETURN_IF_ERROR(ForgetAlteredPartitions(hive));
   SKEP_ASSIGN_OR_RETURN(const std::string fence_name, FenceNameOf(session_));
   std::map<TableName, ListedTable> listed = listed_;
-  const FollowContext context{session_, *txn, fs_, hive, address_, fence_name, listed};
+  const FollowContext context{session_, txn, fs_, hive, address_, fence_name, listed};
   SKEP_ASSIGN_OR_RETURN(FollowPlan plan, PlanToFollow(context, options_.tables));
   std::vector<TableName> known;
   for (const ReplicatedTable& table : plan.report) known.push_back(table.name);
@@ -101,7 +107,7 @@ absl::StatusOr<std::vector<ReplicatedTable>> MetastoreFollower::Attempt() {
                      {{"table", *text}});
   }
   if (!options_.dry_run) SKEP_RETURN_IF_ERROR(CommitFollowPlan(context, plan));
-  txn->Commit().IgnoreError();  // if it is still open, it has held only the lock
+  txn.Commit().IgnoreError();  // if it is still open, it has held only the lock
   if (options_.dry_run) return std::move(plan.report);
   listed_ = std::move(listed);
   if (lists_all) listed_all_ = began;

@@ -32,6 +32,9 @@ class MetastoreFollower {
 
  private:
   absl::StatusOr<std::vector<ReplicatedTable>> Attempt();
+  absl::StatusOr<std::vector<ReplicatedTable>> Follow(Transaction& txn,
+                                                      HiveSnapshot& hive,
+                                                      MonoTime began);
   absl::Status ForgetAlteredPartitions(HiveSnapshot& hive);
 
   Session& session_;

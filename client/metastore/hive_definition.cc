@@ -23,7 +23,7 @@ namespace {
 
 class HiveDefinition {
  public:
-  HiveDefinition(Cutover& cutover, const TableInfo& table, const std::string& owner)
+  HiveDefinition(Cutover& cutover, const TableRow& table, const std::string& owner)
       : c_(cutover), table_{table}, name_(table.name), owner_(owner) {}
 
   absl::Status Store() {
@@ -131,7 +131,7 @@ class HiveDefinition {
 
 }  // namespace
 
-absl::Status DefineInHive(Cutover& cutover, const TableInfo& table, const std::string& owner) {
+absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner) {
   return Annotate(HiveDefinition(cutover, table, owner).Store(), table.name.ToString());
 }
 

@@ -11,6 +11,6 @@ namespace skep::client {
 // Defines the table in Hive behind a fence, with its partitions and constraints except for foreign
 // keys. All its write ids count as committed there. A definition of that name is replaced, and
 // passes on its grants. No file is changed.
-absl::Status DefineInHive(Cutover& cutover, const TableInfo& table, const std::string& owner);
+absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner);
 
 }  // namespace skep::client

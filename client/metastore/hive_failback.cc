@@ -148,20 +148,23 @@ class HiveFailback {
     if (c_.options.dry_run) return AskEach(&FilesForHive::Prepare);
     SKEP_ASSIGN_OR_RETURN(std::string awaited, AskEach(&FilesForHive::FindCompaction));
     if (!awaited.empty()) return awaited;
+    return LockAndHandOver();
+  }
+
+  absl::StatusOr<std::string> LockAndHandOver() {
     SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
     ReplicaCommitter committer(c_.session, *txn);
     SKEP_RETURN_IF_ERROR(committer.Probe());
     SKEP_RETURN_IF_ERROR(LockTables(
         *txn, Transformed(tables_, &TableInfo::name), LockMode::kExclusive, c_.options.lock));
     SKEP_RETURN_IF_ERROR(Reread());
-    SKEP_ASSIGN_OR_RETURN(awaited, AskEach(&FilesForHive::Prepare));
+    SKEP_ASSIGN_OR_RETURN(std::string awaited, AskEach(&FilesForHive::Prepare));
     if (!awaited.empty()) {
       SKEP_RETURN_IF_ERROR(txn->Commit());
       return awaited;
     }
     SKEP_RETURN_IF_ERROR(Annotate(Define(*txn), "the tables are still Skep's"));
-    SKEP_ASSIGN_OR_RETURN(auto changes, Demotions());
-    SKEP_RETURN_IF_ERROR(committer.Commit(std::move(changes)));
+    SKEP_RETURN_IF_ERROR(Demote(committer));
     return "";
   }
 
@@ -188,11 +191,11 @@ class HiveFailback {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<std::vector<v1::ReplicaChange>> Demotions() {
+  absl::Status Demote(ReplicaCommitter& committer) {
     HiveSnapshot hive(c_.metastore, c_.options.poll);
     SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
     std::vector<v1::ReplicaChange> changes;
-    for (const TableInfo& table : tables_) {
+    for (const TableRow& table : tables_) {
       const auto defined = hive.tables().find(table.name);
       if (defined == hive.tables().end() || defined->second.catalog.row.location != table.location)
         return CannotMove(
@@ -204,7 +207,7 @@ class HiveFailback {
       change.set_source(ReplicaSource{kFollowedStore}.ToString());
       DescribeAsReplica(table, defined->second, c_.connection.uris, change);
     }
-    return changes;
+    return committer.Commit(std::move(changes));
   }
 
   void Follow() {

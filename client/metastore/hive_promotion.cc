@@ -150,6 +150,10 @@ class HivePromotion {
       if (own_.contains(name)) SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_, write_id));
     }
     SKEP_RETURN_IF_ERROR(probe->Commit());
+    return Commit();
+  }
+
+  absl::Status Commit() {
     SKEP_ASSIGN_OR_RETURN(const auto round, c_.RunRound());
     SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
     HiveSnapshot hive(c_.metastore, c_.options.poll);

@@ -240,6 +240,44 @@ std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
   return text;
 }
 
+absl::StatusOr<int> FailBackToServer(Run& run,
+                                     const Failback& options,
+                                     const client::ReplicationOptions& replication) {
+  SKEP_ASSIGN_OR_RETURN(client::Session* const second, run.streaming_session());
+  SKEP_ASSIGN_OR_RETURN(const auto first, ConnectToTarget(run, *second, options));
+  SKEP_ASSIGN_OR_RETURN(const auto plan, client::PlanFailback(*second, *first, replication.tables));
+  Json reply = {{"dryRun", replication.dry_run}};
+  std::string text = DescribeFormer(plan, reply);
+  if (!replication.dry_run) {
+    if (!run.global().yes) run.io().err << text;
+    SKEP_ASSIGN_OR_RETURN(const Answer answer,
+                          Confirm(run,
+                                  fmt::format("Hand {} back to {}? They become read-only on {}.",
+                                              Printable(JoinText(options.tables, ", ")),
+                                              options.target,
+                                              run.endpoint())));
+    if (answer == Answer::kNo) return Declined(run, "changed");
+    auto result = client::FailBack(*second, *first, run.io().fs, plan, replication);
+    SKEP_RETURN_IF_ERROR(
+        Annotate(result.status(), "the failback is unfinished, and resumes if run again"));
+    text = DescribeFormer(result->plan, reply);
+    for (client::TableInfo& table : result->tables) {
+      WarnOfHolds(run, table);
+      reply["tables"].push_back(table.name.ToString());
+      text += "handed back " + table.name.ToString() + "\n";
+    }
+    reply.update({{"copiedFiles", result->copied_files}, {"copiedBytes", result->copied_bytes}});
+    text += fmt::format("copied      {} with {}\n",
+                        Counted(result->copied_files, "file"),
+                        FormatBytes(result->copied_bytes));
+  }
+  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
+  run.Say(replication.dry_run ? "a dry run changes nothing"
+                              : "point the writers at " + options.target +
+                                    ", and start `skepctl replicate` from there again");
+  return kDone;
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
@@ -312,39 +350,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Failback& options) {
   SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
   if (!options.metastore.uris.empty()) return FailBackToMetastore(run, options, replication);
   if (options.target.empty()) return UsageError("give the first site with --to, or --metastore");
-  SKEP_ASSIGN_OR_RETURN(client::Session* const second, run.streaming_session());
-  SKEP_ASSIGN_OR_RETURN(const auto first, ConnectToTarget(run, *second, options));
-  SKEP_ASSIGN_OR_RETURN(const auto plan, client::PlanFailback(*second, *first, replication.tables));
-  Json reply = {{"dryRun", replication.dry_run}};
-  std::string text = DescribeFormer(plan, reply);
-  if (!replication.dry_run) {
-    if (!run.global().yes) run.io().err << text;
-    SKEP_ASSIGN_OR_RETURN(const Answer answer,
-                          Confirm(run,
-                                  fmt::format("Hand {} back to {}? They become read-only on {}.",
-                                              Printable(JoinText(options.tables, ", ")),
-                                              options.target,
-                                              run.endpoint())));
-    if (answer == Answer::kNo) return Declined(run, "changed");
-    auto result = client::FailBack(*second, *first, run.io().fs, plan, replication);
-    SKEP_RETURN_IF_ERROR(
-        Annotate(result.status(), "the failback is unfinished, and resumes if run again"));
-    text = DescribeFormer(result->plan, reply);
-    for (client::TableInfo& table : result->tables) {
-      WarnOfHolds(run, table);
-      reply["tables"].push_back(table.name.ToString());
-      text += "handed back " + table.name.ToString() + "\n";
-    }
-    reply.update({{"copiedFiles", result->copied_files}, {"copiedBytes", result->copied_bytes}});
-    text += fmt::format("copied      {} with {}\n",
-                        Counted(result->copied_files, "file"),
-                        FormatBytes(result->copied_bytes));
-  }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, reply, text));
-  run.Say(replication.dry_run ? "a dry run changes nothing"
-                              : "point the writers at " + options.target +
-                                    ", and start `skepctl replicate` from there again");
-  return kDone;
+  return FailBackToServer(run, options, replication);
 }
 
 }  // namespace skep::cli

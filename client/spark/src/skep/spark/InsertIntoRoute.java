@@ -77,8 +77,8 @@ final class InsertIntoRoute {
       namespace.setAccessible(true);
       namespace.set(view, new String[0]);
     } catch (ReflectiveOperationException error) {
-      throw SkepException.notSupported(view.name() + " is a temporary view; set spark.sql.extensions=skep.spark.SkepExtensions "
-          + "to insert through it");
+      throw SkepException.notSupported(view.name() + " is a temporary view; to insert through it, set "
+          + "spark.sql.extensions=skep.spark.SkepExtensions");
     }
   }
 }
