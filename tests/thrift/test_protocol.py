@@ -203,7 +203,7 @@ class Catalog(EndpointTest):
         self.assert_rows(name, [{"k": 1, "s": "a", "n": None}])
         self.assertEqual(client.get_fields(*name.split("."))[0].comment, "the key")
         self.ctl("alter", "table", name, "--drop-column", "s", "--drop-column", "n", "--yes")
-        with self.assertRaisesRegex(hive.MetaException, "`s` would get the values stored as `s`"):
+        with self.assertRaisesRegex(hive.MetaException, "the new `s` would show the values"):
             client.alter_table(*name.split("."), table)
 
     def test_only_trino_may_create_a_table_over_files(self):
