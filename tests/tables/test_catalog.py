@@ -1,6 +1,8 @@
 """Databases, ALTER TABLE, partitions and purging."""
 
 import json
+import random
+import re
 import shutil
 
 from harness import KINDS, DaemonTest, wait_for
@@ -84,9 +86,32 @@ class Catalog(DaemonTest):
                 self.ctl("alter", "table", table, *change, "--yes")
                 rows = self.read(table)
                 self.fails(f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}", "set", "properties", table, other)
+                self.fails("older files", "set", "properties", table, other, "_meta.misaligned_columns=")
                 self.ctl("sql", f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}")
-                self.ctl("set", "properties", table, other, "_meta.misaligned_columns=")
+                self.ctl("set", "properties", table, other)
                 self.assert_rows(table, rows)
+
+    def test_the_advice_leads_to_any_change_of_columns(self):
+        def follow(statement, depth=0):
+            for _ in range(3):
+                if (done := self.try_ctl("sql", statement)).returncode == 0:
+                    return
+                advice = re.search(r"(?:run|with) (ALTER TABLE .*?\)|INSERT OVERWRITE .*?FROM \w+\.\w+)", done.stderr)
+                self.assertTrue(advice and depth < 2, done.stderr)
+                follow(advice[1], depth + 1)
+            self.fail(done.stderr)
+
+        chance = random.Random(1)
+        for options in [], KINDS["parquet"]:
+            table, row = self.create("a int, b int, c int, d int", *options), {"a": 1, "b": 2, "c": 3, "d": 4}
+            self.insert(table, [row])
+            for kind in chance.sample(["rename", "move", "drop", "add"] * 2, 8):
+                old, new = chance.choice(sorted(row)), min(set("abcdefg") - set(row))
+                follow(f"ALTER TABLE {table} " + {"rename": f"CHANGE {old} {new} int", "move": f"CHANGE {old} {old} int FIRST",
+                                                  "drop": f"DROP COLUMN {old}", "add": f"ADD COLUMNS ({new} int)"}[kind])
+                value = row.pop(old) if kind in ("rename", "drop") else None
+                row |= {new: value} if kind in ("rename", "add") else {}
+                self.assertEqual(self.read(table), [row])
 
     def test_a_dropped_column_does_not_come_back(self):
         table = self.create("a int, b int")

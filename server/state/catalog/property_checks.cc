@@ -47,17 +47,21 @@ absl::Status CheckMatchingStays(const TableRow& table, const Properties& propert
   const auto by_name = [&](const Properties& of) {
     return ColumnMatchingOf(table.format, of) == ColumnMatching::kName;
   };
-  const std::string columns = PropertyIgnoreCase(properties, kMisalignedColumnsProperty);
+  // Only a check of the files empties the list, so one that comes with the change does not count.
+  std::string columns = PropertyIgnoreCase(table.properties, kMisalignedColumnsProperty);
+  if (columns.empty()) columns = PropertyIgnoreCase(properties, kMisalignedColumnsProperty);
   if (columns.empty() || by_name(properties) == by_name(table.properties)) return absl::OkStatus();
-  return TableMayNot(
-      table.name,
-      "change the matching of columns of",
-      fmt::format("older files have other names or positions for `{0}`, whose values would be lost "
-                  "or misplaced; first rewrite the files with INSERT OVERWRITE TABLE {1} SELECT * "
-                  "FROM {1}, and then also set '{2}' = ''",
+  return MakeError(
+      ErrorReason::kOperationNotAllowed,
+      fmt::format("cannot change the matching of columns of {1}: older files have other names or "
+                  "positions for `{0}`, whose values would be lost or misplaced. Rewrite them with "
+                  "INSERT OVERWRITE TABLE {1} SELECT * FROM {1}, and then repeat this in skepctl "
+                  "or Spark",
                   columns,
-                  table.name.ToString(),
-                  kMisalignedColumnsProperty));
+                  table.name.ToString()),
+      {{"table", table.name.ToString()},
+       {"operation", "set properties"},
+       {"misaligned_columns", columns}});
 }
 
 // In Hive these properties convert a table, and so decide whether DROP TABLE deletes its files.

@@ -120,28 +120,26 @@ absl::StatusOr<std::vector<Column>> StoredColumnCheck::ColumnsOf(const SourceFil
 
 absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
                                            const std::string& problem) const {
-  std::string advice = "Create another table and copy the rows";
-  if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
-    advice =
-        "Columns can be renamed where files are matched by position, and moved where they are "
-        "matched by name; see the property skep.column.matching";
+  bool renames = false;
+  bool moves = false;
+  for (size_t i = 0; i < changed_.columns.size(); ++i) {
+    const std::optional<size_t>& origin = changed_.origins[i];
+    renames |= origin && changed_.columns[i].name != table_.schema.columns[*origin].name;
+    moves |= origin && *origin != i;
   }
-  if (IsTransactional(table_.kind) && names_in_files()) {
-    const std::string name = table_.name.ToString();
-    const std::string rewrite = fmt::format("INSERT OVERWRITE TABLE {0} SELECT * FROM {0}", name);
-    if (matching_ != ColumnMatching::kName &&
-        changed_.columns.size() < table_.schema.columns.size()) {
-      // Without the rewrite, a column that was renamed would be read as NULL.
+  const std::string name = table_.name.ToString();
+  std::string advice = "Create another table and copy the rows";
+  if (!(matching_ == ColumnMatching::kName ? renames : moves)) {  // an earlier change is in the way
+    if (IsTransactional(table_.kind) && names_in_files())
       advice = fmt::format(
-          "First rewrite the files with {0}. If other columns follow the dropped one, also run "
-          "ALTER TABLE {1} SET TBLPROPERTIES ('skep.column.matching' = 'name', '{2}' = '') after "
-          "that",
-          rewrite,
-          name,
-          kMisalignedColumnsProperty);
-    } else {
-      advice += ". If an earlier change is in the way, first rewrite the files with " + rewrite;
-    }
+          "First rewrite the files with INSERT OVERWRITE TABLE {0} SELECT * FROM {0}", name);
+  } else if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
+    advice = renames && moves
+                 ? "Rename in a statement of its own"
+                 : fmt::format("First run ALTER TABLE {} SET TBLPROPERTIES ('{}' = '{}')",
+                               name,
+                               kColumnMatchingProperty,
+                               renames ? "position" : "name");
   }
   return CannotAlter(table_.name, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
 }

@@ -41,8 +41,7 @@ final class Alteration {
   static Definition commit(Connection connection, Definition table, Function<Definition, TableChange[]> changes) {
     Alteration first = new Alteration(table, changes.apply(table));
     if (first.columns.isEmpty()) {
-      return !first.updates() ? table
-          : new Definition(connection.call(first.update.setName(table.name()), UpdateTableResponse.parser()).getTable());
+      return first.updates() ? first.update(connection) : table;
     }
     ServerCatalog server = new ServerCatalog(connection);
     try (Transaction txn = Transaction.withLock(connection, table.lock(LockKind.LOCK_KIND_EXCLUSIVE).build())) {
@@ -53,6 +52,22 @@ final class Alteration {
       }
     }
     return server.reload(table);
+  }
+
+  private Definition update(Connection connection) {
+    update.setName(table.name());
+    try {
+      return new Definition(connection.call(update, UpdateTableResponse.parser()).getTable());
+    } catch (SkepException e) {
+      if (!e.is("OPERATION_NOT_ALLOWED") || table.proto().getPropertiesOrDefault("_meta.misaligned_columns", "").isEmpty()) {
+        throw e;
+      }
+    }
+    // The files that were in the way may have been rewritten. The server finds that out when it checks the columns.
+    try (Transaction txn = Transaction.withLock(connection, table.lock(LockKind.LOCK_KIND_EXCLUSIVE).build())) {
+      new ColumnEdits(new ServerCatalog(connection).reload(table)).commit(txn);
+    }
+    return new Definition(connection.call(update, UpdateTableResponse.parser()).getTable());
   }
 
   private boolean updates() {
