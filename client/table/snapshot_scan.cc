@@ -123,9 +123,9 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   if (on_warning_ && table_.kind == TableKind::kExternal)
     WarnOfForeignLog(fs_, table_, on_warning_);
   if (on_warning_ && table_.stale_by.count() > 0) {
-    on_warning_(fmt::format("{} is as Hive had it {} ago; run `skepctl replicate --metastore`",
+    on_warning_(fmt::format("{0} is as Hive had it {1} ago; run `skepctl replicate {0} --metastore {2}`",
                             name.ToString(),
-                            FormatSpan(table_.stale_by)));
+                            FormatSpan(table_.stale_by), PropertyIgnoreCase(table_.properties, kFollowedMetastoreProperty)));
   }
   // Hive's newest partitions are no strays.
   if (!on_warning_ || !options.partition.empty() || IsInPlaceReplica(table_.properties))

@@ -1,4 +1,5 @@
 #include <string>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,13 @@ absl::Status ReadBaseMetadata(fs::FileSystem& fs, const std::string& base, acid:
   absl::StatusOr<std::string> text = fs::ReadSmallFile(fs, path, kMetadataLimit);
   if (absl::IsNotFound(text.status())) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(text.status());
+  if (text->empty()) {
+    // Hive's TRUNCATE and DROP PARTITION write it in place, in a base that has nothing else.
+    const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(base);
+    SKEP_RETURN_IF_ERROR(GoneIfNotFound(entries.status(), base));
+    const auto is_hidden = [](const fs::DirEntry& entry) { return IsSkippedEntry(entry); };
+    if (std::ranges::all_of(*entries, is_hidden)) return absl::OkStatus();
+  }
   const auto json = nlohmann::json::parse(*text, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object() || !json.contains("dataFormat") || !json["dataFormat"].is_string()) {
     return MakeError(ErrorReason::kMalformedDirectory,

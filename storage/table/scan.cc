@@ -157,7 +157,8 @@ absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& vi
                                                 .problems;
   if (problems.empty()) return collected.ok() ? CheckContents(dir, found) : collected;
   if (IsInPlaceReplica(options_.properties))
-    return ChangedByHive(fs::JoinPath(dir, problems.front().path), write_ids_.table);
+    return ChangedByHive(fs::JoinPath(dir, problems.front().path), write_ids_.table,
+                         options_.properties.at(kFollowedMetastoreProperty));
   if (problems.front().kind == FileProblem::Kind::kUnexpected) SKEP_RETURN_IF_ERROR(collected);
   SKEP_RETURN_IF_ERROR(CheckAlive());
   return problems.front().ToStatus(dir, write_ids_.table, options_.record->partition);

@@ -82,7 +82,7 @@ class Follower(FollowerTest):
         self.assert_rows(table, ROWS)
         for path in inputs:
             shutil.rmtree(path)
-            self.assertIn(f"run `skepctl replicate {table} --metastore` once", self.try_ctl("read", table).stderr)
+            self.assertIn(f"run `skepctl replicate {table} --metastore {self.proxy.uri}` once", self.try_ctl("read", table).stderr)
         self.ctl("replicate", table, "--metastore", self.proxy.uri)
         self.assert_rows(table, ROWS)
         self.assertEqual(self.try_ctl("doctor", "--all").stdout.count(table), 0)
@@ -93,6 +93,16 @@ class Follower(FollowerTest):
         shutil.copy(next(directory.glob("delta_0000001_*/bucket_*")), unfinished)
         self.replicate()
         self.assert_rows(f"{self.db}.t", ROWS)
+
+    def test_a_truncation_that_has_just_begun_is_not_in_the_way(self):
+        directory, table = self.filled(), f"{self.db}.t"
+        self.write("t", end="open")
+        (base := directory / "base_0000005").mkdir()
+        (base / "_metadata_acid").touch()
+        self.replicate()
+        self.assert_rows(table, ROWS)
+        (base / "bucket_00000").write_text("rows")
+        self.fails("cannot tell what kind of base", "read", table)
 
     def test_half_an_output_of_hive_3_is_not_taken(self):
         directory = self.filled()

@@ -42,14 +42,18 @@ absl::Status CheckRecordFitsSnapshot(const FileRecord& record, const WriteIdSnap
   return absl::OkStatus();
 }
 
-absl::Status ChangedByHive(const std::string& path, const TableName& table) {
+absl::Status ChangedByHive(const std::string& path,
+                           const TableName& table,
+                           const std::string& metastore) {
   return MakeError(
       ErrorReason::kSnapshotTooOld,
-      fmt::format("{0} is not as the last round found it, so {1} is not read. Hive may have "
-                  "replaced it; run `skepctl replicate {1} --metastore` once, and try again. If "
-                  "that changes nothing, check that this host has the warehouse mounted",
-                  Printable(path),
-                  table.ToString()),
+      fmt::format(
+          "{0} is not as the last round found it, so {1} is not read. Hive may have "
+          "replaced it; run `skepctl replicate {1} --metastore {2}` once, and try again. If "
+          "that changes nothing, check that this host has the warehouse mounted",
+          Printable(path),
+          table.ToString(),
+          metastore),
       {{"table", table.ToString()}, {"path", path}});
 }
 

@@ -23,6 +23,8 @@ absl::StatusOr<acid::Listing> ListRecorded(fs::FileSystem& fs,
 absl::Status CheckRecordFitsSnapshot(const FileRecord& record, const WriteIdSnapshot& write_ids);
 
 // The kSnapshotTooOld for a recorded file that is gone or has changed.
-absl::Status ChangedByHive(const std::string& path, const TableName& table);
+absl::Status ChangedByHive(const std::string& path,
+                           const TableName& table,
+                           const std::string& metastore);
 
 }  // namespace skep::table
