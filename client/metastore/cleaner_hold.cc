@@ -78,17 +78,19 @@ absl::Status CleanerHold::LockCompactedPartitions() {
     auto request = SignedRequest<hive::LockRequest>();
     request.__set_txnid(hold.txn.value());
     for (const hive::CompactionEntry& entry : entries) {
-      if (hold.compactions.insert(entry.id).second) request.component.push_back(ReadLockOn(entry));
+      if (!hold.compactions.contains(entry.id)) request.component.push_back(ReadLockOn(entry));
     }
+    if (request.component.empty()) continue;
+    hold.may_have_locks = true;
     // The cleaner also waits for a lock that has not been granted.
-    if (!request.component.empty()) SKEP_RETURN_IF_ERROR(metastore_.Lock(request).status());
+    SKEP_RETURN_IF_ERROR(metastore_.Lock(request).status());
+    for (const hive::CompactionEntry& entry : entries) hold.compactions.insert(entry.id);
   }
   return absl::OkStatus();
 }
 
 absl::Status CleanerHold::YieldToWriters() {
-  if (std::ranges::all_of(holds_, [](const Hold& hold) { return hold.compactions.empty(); }))
-    return absl::OkStatus();
+  if (std::ranges::none_of(holds_, &Hold::may_have_locks)) return absl::OkStatus();
   std::set<int64_t> awaited;
   std::multimap<TxnId, int64_t> locks_by_txn;
   for (const std::string& database : tables_.Databases()) {

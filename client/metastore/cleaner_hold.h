@@ -38,6 +38,7 @@ class CleanerHold {
     bool is_used = false;    // by a round that has committed
     TxnId next_reader = {};  // Skep's first transaction that sees a later round, or none
     std::set<int64_t> compactions = {};  // whose partitions it has locked
+    bool may_have_locks = false;         // also after a lost reply
   };
 
   // Otherwise Hive's timeout ends it.

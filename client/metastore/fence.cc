@@ -61,6 +61,10 @@ void RemoveFence(hive::Table& table) {
     PutParameter(table, key, TakeParameter(table, std::string(kFencedPrefix) + key));
 }
 
+absl::Status StoreFence(hive::MetastoreClient& metastore, const hive::Table& table) {
+  return metastore.AlterTable(table, {{"DO_NOT_UPDATE_STATS", "true"}});
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> FenceNameOf(Session& session) {
@@ -102,7 +106,7 @@ absl::Status SetFence(hive::MetastoreClient& metastore,
   SKEP_ASSIGN_OR_RETURN(hive::Table table, metastore.GetTable(name));
   table = WithFence(std::move(table), owner);
   if (write_id) table.parameters[kFenceWriteId] = std::to_string(*write_id);
-  return metastore.AlterTable(table, {{"DO_NOT_UPDATE_STATS", "true"}});
+  return StoreFence(metastore, table);
 }
 
 absl::Status CreateFenced(hive::MetastoreClient& metastore,
@@ -114,8 +118,12 @@ absl::Status CreateFenced(hive::MetastoreClient& metastore,
   // The metastore checks these two when it creates a transactional table.
   fenced.parameters.erase("EXTERNAL");
   fenced.sd.outputFormat = table.sd.outputFormat;
+  // Until it is external, a drop would delete its directory.
+  fenced.sd.location += "/.skep-no-directory";
   SKEP_RETURN_IF_ERROR(metastore.CreateTable(fenced, constraints));
-  return SetFence(metastore, {table.dbName, table.tableName}, owner);
+  SKEP_ASSIGN_OR_RETURN(fenced, metastore.GetTable({table.dbName, table.tableName}));
+  fenced.sd.location = table.sd.location;
+  return StoreFence(metastore, WithFence(std::move(fenced), owner));
 }
 
 }  // namespace skep::client

@@ -9,7 +9,7 @@
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/trash/trash.h"
+#include "storage/fs/location.h"
 #include "storage/model/known_properties.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/sources.h"
@@ -47,7 +47,7 @@ absl::StatusOr<std::string> FilesForHive::Compact(const std::string& partition,
   const std::string rewrite = "; rewrite it with INSERT OVERWRITE, and wait for the cleaner";
   if (ForbidsCleanup(table_.properties))
     return CannotMove(table_.name, why + "; unset NO_CLEANUP, so that it can be replaced");
-  if (renames && table_.location.starts_with("s3")) return CannotMove(table_.name, why + rewrite);
+  if (renames && fs::IsObjectStore(table_.location)) return CannotMove(table_.name, why + rewrite);
   if (c_.options.dry_run) {
     c_.warn(Printable(ObjectName(table_.name, partition)) + " would be compacted, because " + why);
     return "";
@@ -85,13 +85,10 @@ absl::StatusOr<HiveVerdict> FilesForHive::JudgeInHive(TxnId compaction) {
 
 absl::Status FilesForHive::RemoveAborted(const std::string& directory,
                                          const acid::Selection& selection) {
-  const compact::TrashBatch batch{c_.session.impl().clock().Now(), compact::TrashReason::kAborted};
+  const Timestamp now = c_.session.impl().clock().Now();
   for (const acid::Judged& dir : selection.judged) {
-    if (dir.verdict != acid::Verdict::kAborted || c_.options.dry_run) continue;
-    const absl::Status moved = compact::MoveToTrash(c_.fs, directory, dir.name, batch);
-    if (absl::IsNotFound(moved)) continue;  // the daemon was faster
-    SKEP_RETURN_IF_ERROR(moved);
-    SKEP_RETURN_IF_ERROR(c_.fs.SyncDirectory(directory));
+    if (dir.verdict == acid::Verdict::kAborted && !c_.options.dry_run)
+      SKEP_RETURN_IF_ERROR(TrashAborted(c_.fs, directory, dir.name, now));
   }
   return absl::OkStatus();
 }

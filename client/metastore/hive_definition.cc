@@ -1,6 +1,5 @@
 #include "client/metastore/hive_definition.h"
 
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -8,11 +7,11 @@
 
 #include "client/metastore/fence.h"
 #include "client/metastore/follow_plan.h"
+#include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "proto/hive/attachments.h"
 #include "proto/hive/constraint_conversion.h"
 #include "proto/hive/partition_codec.h"
-#include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
@@ -21,35 +20,49 @@
 namespace skep::client {
 namespace {
 
+// An attachment of a table while its definition in Hive is replaced: the former one's PrivilegeBag.
+constexpr char kFormerGrantsKey[] = "skep.hive.grants";
+
 class HiveDefinition {
  public:
   HiveDefinition(Cutover& cutover, const TableRow& table, const std::string& owner)
       : c_(cutover), table_{table}, name_(table.name), owner_(owner) {}
 
   absl::Status Store() {
-    SKEP_ASSIGN_OR_RETURN(auto fields, Attached("", hive::kFieldsKey));
+    SKEP_ASSIGN_OR_RETURN(auto fields, GetAttachments(c_.session, name_, hive::kFieldsKey));
     SKEP_RETURN_IF_ERROR(hive::DecodeInto(fields[hive::kFieldsKey], table_.fields));
+    SKEP_RETURN_IF_ERROR(BeginOrResume());
     // Hive 4 may have kept the write ids of a dropped table of this name. They go with the first
     // attempt's definition.
     for (int attempt = 0; attempt < 2; ++attempt) {
       SKEP_RETURN_IF_ERROR(Replace());
       SKEP_ASSIGN_OR_RETURN(const bool is_seeded, SeedWriteIds());
-      if (is_seeded) return AddPartitions();
+      if (!is_seeded) continue;
+      SKEP_RETURN_IF_ERROR(AddPartitions());
+      return SetAttachment(c_.session, name_, kFormerGrantsKey, "");
     }
     return CannotMove(name_, "the metastore does not take its write ids; see the metastore's log");
   }
 
  private:
-  absl::StatusOr<std::map<std::string, std::string>> Attached(const std::string& partition,
-                                                              const std::string& prefix) const {
-    v1::GetAttachmentsRequest request;
-    wire::ToProto(name_, request.mutable_owner());
-    request.set_partition(partition);
-    request.set_prefix(prefix);
-    SKEP_ASSIGN_OR_RETURN(const auto reply, c_.session.impl().Call(std::move(request)));
-    std::map<std::string, std::string> values;
-    for (const v1::Attachment& one : reply.attachments()) values.emplace(one.key(), one.value());
-    return values;
+  std::string AsidePrefix() const {
+    return fmt::format("skep_replaced_{}_", table_.row.id.value());
+  }
+
+  absl::Status BeginOrResume() {
+    SKEP_ASSIGN_OR_RETURN(const auto saved, GetAttachedValues(c_.session, name_, kFormerGrantsKey));
+    if (saved.empty()) {
+      SKEP_ASSIGN_OR_RETURN(grants_.privileges, c_.metastore.GetGrants(name_));
+      return SetAttachment(c_.session, name_, kFormerGrantsKey, hive::Encode(grants_));
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto names, c_.metastore.ListTables(name_.database));
+    for (const TableName& name : names) {
+      if (!name.table.starts_with(AsidePrefix())) continue;
+      SKEP_ASSIGN_OR_RETURN(const hive::Table aside, c_.metastore.GetTable(name));
+      if (OwnerOfFence(aside) == owner_)
+        SKEP_RETURN_IF_ERROR(c_.metastore.DropTableKeepingFiles(name));
+    }
+    return hive::DecodeInto(saved.front(), grants_);
   }
 
   // Hive 4 keeps the write ids of a table that is dropped without its files, but a rename takes
@@ -57,25 +70,23 @@ class HiveDefinition {
   absl::Status Drop(hive::Table former) {
     if (!IsTrue(former.parameters, "transactional"))
       return c_.metastore.DropTableKeepingFiles(name_);
-    const TableName aside{name_.database,
-                          fmt::format("skep_replaced_{}",
-                                      c_.session.impl().clock().Now().time_since_epoch().count())};
+    const TableName aside{
+        name_.database,
+        AsidePrefix() + std::to_string(c_.session.impl().clock().Now().time_since_epoch().count())};
     SKEP_RETURN_IF_ERROR(c_.metastore.RenameTable(former, aside.table));
     absl::Status dropped = c_.metastore.DropTableKeepingFiles(aside);
     former.tableName = aside.table;
-    // If this fails too, the next round names what is left.
+    // If this fails too, the next attempt drops it.
     if (!dropped.ok()) c_.metastore.RenameTable(former, name_.table).IgnoreError();
     return dropped;
   }
 
   absl::Status Replace() {
-    std::vector<hive::HiveObjectPrivilege> grants;
     if (const auto former = c_.metastore.GetTable(name_);
         ReasonOf(former.status()) != ErrorReason::kNoSuchTable) {
       SKEP_RETURN_IF_ERROR(former.status());
       if (OwnerOfFence(*former) != owner_)
         return CannotMove(name_, "Hive has just created a table of this name; try again");
-      SKEP_ASSIGN_OR_RETURN(grants, c_.metastore.GetGrants(name_));
       SKEP_RETURN_IF_ERROR(Drop(*former));
     }
     hive::Table table = hive::FromCatalog(table_);
@@ -85,7 +96,12 @@ class HiveDefinition {
       hive::ShowAsManaged(table);
     SKEP_RETURN_IF_ERROR(
         CreateFenced(c_.metastore, table, hive::ConstraintsOf(table_.row), owner_));
-    return c_.metastore.Grant(grants);
+    // It may have been renamed since they were saved.
+    for (hive::HiveObjectPrivilege& grant : grants_.privileges) {
+      grant.hiveObject.dbName = name_.database;
+      grant.hiveObject.objectName = name_.table;
+    }
+    return c_.metastore.Grant(grants_.privileges);
   }
 
   absl::StatusOr<bool> SeedWriteIds() {
@@ -108,12 +124,13 @@ class HiveDefinition {
           table::ListPartitionDirectories(c_.fs, row.location, row.schema.partition_columns));
       for (const std::string& name : on_disk) all[name];
     }
-    SKEP_ASSIGN_OR_RETURN(auto descriptors, Attached("", hive::kDescriptorPrefix));
+    SKEP_ASSIGN_OR_RETURN(auto descriptors,
+                          GetAttachments(c_.session, name_, hive::kDescriptorPrefix));
     hive::PartitionCodec codec(table_, [&](const std::string& key) { return descriptors[key]; });
     std::vector<hive::Partition> batch;
     for (const auto& [name, storage] : all) {
       SKEP_RETURN_IF_ERROR(c_.options.poll());
-      SKEP_ASSIGN_OR_RETURN(auto fields, Attached(name, hive::kFieldsKey));
+      SKEP_ASSIGN_OR_RETURN(auto fields, GetAttachments(c_.session, name_, hive::kFieldsKey, name));
       SKEP_ASSIGN_OR_RETURN(const auto partition,
                             codec.FromCatalog({name, storage}, fields[hive::kFieldsKey]));
       hive::MarkStatisticsAsEstimates(batch.emplace_back(partition.Unpack()).parameters);
@@ -127,12 +144,18 @@ class HiveDefinition {
   hive::CatalogTable table_;
   const TableName& name_;
   const std::string& owner_;
+  hive::PrivilegeBag grants_;
 };
 
 }  // namespace
 
 absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner) {
   return Annotate(HiveDefinition(cutover, table, owner).Store(), table.name.ToString());
+}
+
+absl::StatusOr<bool> IsHalfDefinedInHive(Session& session, const TableName& table) {
+  SKEP_ASSIGN_OR_RETURN(const auto saved, GetAttachedValues(session, table, kFormerGrantsKey));
+  return !saved.empty();
 }
 
 }  // namespace skep::client

@@ -12,5 +12,7 @@ namespace skep::client {
 // keys. All its write ids count as committed there. A definition of that name is replaced, and
 // passes on its grants. No file is changed.
 absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner);
+// Whether the last DefineInHive was interrupted. The next one loses nothing by that.
+absl::StatusOr<bool> IsHalfDefinedInHive(Session& session, const TableName& table);
 
 }  // namespace skep::client

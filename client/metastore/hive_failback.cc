@@ -1,3 +1,4 @@
+#include <map>
 #include <utility>
 
 #include "client/metastore/cutover.h"
@@ -32,6 +33,10 @@ absl::Status CheckHiveCanKeep(const TableInfo& table) {
   };
   if (is_by_name(known) == is_by_name(table.properties)) return absl::OkStatus();
   return CannotMove(table.name, "Hive would ignore its skep.column.matching; unset that");
+}
+
+std::string VersionInHive(const HiveTable& table) {
+  return table.identity + "/" + std::to_string(table.write_ids.ids.high);
 }
 
 class HiveFailback {
@@ -81,6 +86,7 @@ class HiveFailback {
           "Hive has given out write ids that Skep has not; if Hive's rows are the right ones, drop "
           "it here with `skepctl drop table`, which keeps the files");
     unfenced_.insert(table.name);
+    versions_[table.name] = VersionInHive(former);
     return true;
   }
 
@@ -128,8 +134,29 @@ class HiveFailback {
       if (now == own.end() || now->second.id != table.id || IsReplica(now->second))
         return CannotMove(table.name, "it has just been replaced; try again");
       table = now->second;
+      SKEP_RETURN_IF_ERROR(CheckHiveCanKeep(table));
     }
     return absl::OkStatus();
+  }
+
+  // Hive could write these until now. After an error it can again.
+  absl::Status FenceImported() {
+    const auto fence_and_check = [&]() -> absl::Status {
+      for (const TableName& name : unfenced_)
+        SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_));
+      HiveSnapshot hive(c_.metastore, c_.options.poll);
+      SKEP_RETURN_IF_ERROR(hive.Take({{unfenced_.begin(), unfenced_.end()}}));
+      for (const TableName& name : unfenced_) {
+        const auto now = hive.tables().find(name);
+        if (now == hive.tables().end() || versions_.at(name) != VersionInHive(now->second))
+          return CannotMove(name, "Hive has just changed it; stop Hive's writers, and try again");
+      }
+      return c_.CheckQuiet(hive, unfenced_);
+    };
+    absl::Status status = unfenced_.empty() ? absl::OkStatus() : fence_and_check();
+    if (status.ok()) return status;
+    for (const TableName& name : unfenced_) SetFence(c_.metastore, name, "").IgnoreError();
+    return status;
   }
 
   absl::StatusOr<std::string> AskEach(
@@ -174,8 +201,7 @@ class HiveFailback {
       SKEP_RETURN_IF_ERROR(
           c_.metastore.CreateDatabase(hive::FromCatalog(hive::CatalogDatabase{{.name = name}})));
     }
-    for (const TableName& name : unfenced_)
-      SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_));
+    SKEP_RETURN_IF_ERROR(FenceImported());
     for (const TableInfo& table : tables_) {
       SKEP_RETURN_IF_ERROR(txn.core()->CheckLease());
       SKEP_RETURN_IF_ERROR(DefineInHive(c_, table, owner_));
@@ -225,6 +251,7 @@ class HiveFailback {
   std::string owner_;
   std::vector<TableInfo> tables_;
   std::set<TableName> unfenced_;  // whose definitions in Hive are replaced nevertheless
+  std::map<TableName, std::string> versions_;  // of those, when they were chosen
 };
 
 }  // namespace

@@ -26,6 +26,7 @@ class HivePromotion {
   absl::StatusOr<std::vector<TableInfo>> Run() && {
     SKEP_RETURN_IF_ERROR(c_.CheckVersion());
     SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
+    if (!c_.options.dry_run) SKEP_RETURN_IF_ERROR(RestoreFences());
     SKEP_RETURN_IF_ERROR(Check());
     if (c_.options.dry_run) return std::move(promoted_);
     if (absl::Status taken = promoted_.empty() ? absl::OkStatus() : FenceAndCommit(); !taken.ok()) {
@@ -174,23 +175,43 @@ class HivePromotion {
 
   // Hive 4 cleans aborted writes in spite of the fence, and would judge Skep's directories by its
   // own transactions.
-  absl::Status CallOffCleaner() {
+  absl::Status CallOffCleaner(const std::set<std::string>& not_imported) {
     SKEP_ASSIGN_OR_RETURN(const bool is_hive3, IsHive3(c_.metastore));
     if (is_hive3) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
     SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
     HiveSnapshot hive(c_.metastore, c_.options.poll);
     SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
+    absl::Status status;
     for (const auto& [name, table] : hive.tables()) {
       const ValidIds& ids = table.write_ids.ids;
       const auto own = own_.find(name);
       if (table.fence != owner_ || own == own_.end() || IsReplica(own->second) ||
-          ids.aborted.empty() || c_.metastore.ForgetAbortedWrites(name, ids.high).ok())
+          ids.aborted.empty())
         continue;
-      // That call fails in Hive 4.0 on PostgreSQL. A drop has the same effect.
-      SKEP_RETURN_IF_ERROR(DefineInHive(c_, own->second, owner_));
-      SKEP_RETURN_IF_ERROR(
-          SetFence(c_.metastore, name, owner_, own->second.next_write_id.value() - 1));
+      const absl::Status forgotten = c_.metastore.ForgetAbortedWrites(name, ids.high);
+      // That call fails in Hive 4.0 on PostgreSQL. A drop has the same effect, but loses what Skep
+      // has not imported.
+      const bool drops = !forgotten.ok() && !not_imported.contains(name.ToString());
+      status.Update(drops ? Redefine(own->second) : forgotten);
+    }
+    status.Update(txn->Commit());
+    return status;
+  }
+
+  absl::Status Redefine(const TableRow& table) {
+    SKEP_RETURN_IF_ERROR(DefineInHive(c_, table, owner_));
+    return SetFence(c_.metastore, table.name, owner_, table.next_write_id.value() - 1);
+  }
+
+  // An interrupted command may have left a promoted table without its fence.
+  absl::Status RestoreFences() {
+    SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
+    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
+    for (const auto& [name, table] : own_) {
+      if (IsReplica(table)) continue;
+      SKEP_ASSIGN_OR_RETURN(const bool is_half, IsHalfDefinedInHive(c_.session, name));
+      if (is_half) SKEP_RETURN_IF_ERROR(Redefine(table));
     }
     return txn->Commit();
   }
@@ -200,12 +221,14 @@ class HivePromotion {
     SKEP_ASSIGN_OR_RETURN(
         const auto report,
         ImportMetastore(c_.session, c_.connection, {database_}, /*dry_run=*/false));
+    std::set<std::string> not_imported;
     for (const ImportedTable& entry : report) {
-      if (entry.outcome == ImportedTable::Outcome::kFailed)
-        c_.warn(entry.name +
-                " may lack constraints or statistics until this is run again: " + entry.reason);
+      if (entry.outcome != ImportedTable::Outcome::kFailed) continue;
+      not_imported.insert(entry.name);
+      c_.warn(entry.name +
+              " may lack constraints or statistics until this is run again: " + entry.reason);
     }
-    return CallOffCleaner();
+    return CallOffCleaner(not_imported);
   }
 
   Cutover& c_;

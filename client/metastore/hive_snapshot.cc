@@ -41,14 +41,16 @@ struct SelectedFiles {
 };
 
 bool HasFreshOutput(const acid::Listing& listing) {
+  std::multimap<int64_t, const acid::AcidDir*> by_last_write;
+  for (const acid::AcidDir& dir : listing.dirs) by_last_write.emplace(dir.name.max_write_id, &dir);
   return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
-    const bool is_output =
-        dir.name.kind == acid::DirKind::kBase ? dir.IsCompactedBase() : !dir.name.statement;
-    return is_output && dir.name.visibility.is_none() &&
-           std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& other) {
-             return other.name.max_write_id < dir.name.max_write_id &&
-                    acid::Covers(dir.name, other.name);
-           });
+    const bool is_base = dir.name.kind == acid::DirKind::kBase;
+    return (is_base ? dir.IsCompactedBase() : !dir.name.statement) &&
+           dir.name.visibility.is_none() &&
+           std::any_of(
+               is_base ? by_last_write.begin() : by_last_write.lower_bound(dir.name.min_write_id),
+               by_last_write.lower_bound(dir.name.max_write_id),
+               [&](const auto& other) { return acid::Covers(dir.name, other.second->name); });
   });
 }
 
@@ -234,7 +236,7 @@ absl::StatusOr<std::map<std::string, FileSizes>> HiveSnapshot::ListDirectories(
   const TableRow& row = table.catalog.row;
   // An unmounted warehouse must not look empty. On S3 an empty table has no directory.
   if (const absl::Status found = fs.Stat(row.location).status();
-      !found.ok() && !(row.location.starts_with("s3") && absl::IsNotFound(found))) {
+      !found.ok() && !(fs::IsObjectStore(row.location) && absl::IsNotFound(found))) {
     return MakeError(ErrorReason::kStorageUnreadable,
                      fmt::format("{} cannot be read ({}); mount Hive's warehouse on this host",
                                  row.name.ToString(),

@@ -52,14 +52,25 @@ absl::Status SetAttachment(Session& session,
   return session.impl().Call(std::move(request)).status();
 }
 
+absl::StatusOr<std::map<std::string, std::string>> GetAttachments(Session& session,
+                                                                  const TableName& table,
+                                                                  const std::string& prefix,
+                                                                  const std::string& partition) {
+  v1::GetAttachmentsRequest request;
+  wire::ToProto(table, request.mutable_owner());
+  request.set_partition(partition);
+  request.set_prefix(prefix);
+  SKEP_ASSIGN_OR_RETURN(const auto found, session.impl().Call(std::move(request)));
+  std::map<std::string, std::string> values;
+  for (const v1::Attachment& one : found.attachments()) values.emplace(one.key(), one.value());
+  return values;
+}
+
 absl::StatusOr<std::vector<std::string>> GetAttachedValues(Session& session,
                                                            const TableName& table,
                                                            const std::string& prefix) {
-  v1::GetAttachmentsRequest request;
-  wire::ToProto(table, request.mutable_owner());
-  request.set_prefix(prefix);
-  SKEP_ASSIGN_OR_RETURN(const auto found, session.impl().Call(std::move(request)));
-  return Transformed(found.attachments(), &v1::Attachment::value);
+  SKEP_ASSIGN_OR_RETURN(const auto found, GetAttachments(session, table, prefix));
+  return Transformed(found, [](const auto& one) { return one.second; });
 }
 
 absl::Status Redefine(Session& session, const Redefinition& change) {

@@ -2,6 +2,7 @@
 
 // The changes of the catalog that the public interface does not offer.
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,7 +27,12 @@ absl::Status SetAttachment(Session& session,
                            const TableName& table,
                            const std::string& key,
                            const std::string& value);
-// The values of the table's attachments whose keys begin with `prefix`.
+// The attachments of the table, or of its partition, whose keys begin with `prefix`.
+absl::StatusOr<std::map<std::string, std::string>> GetAttachments(
+    Session& session,
+    const TableName& table,
+    const std::string& prefix,
+    const std::string& partition = "");
 absl::StatusOr<std::vector<std::string>> GetAttachedValues(Session& session,
                                                            const TableName& table,
                                                            const std::string& prefix);

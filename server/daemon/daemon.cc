@@ -271,7 +271,7 @@ monitor::DaemonFacts Daemon::MonitorFacts() const {
           .cleaner = facts_.cleaner,
           .workers = facts_.workers,
           .scrub = scrub_progress_,
-          .max_replica_lag = max_replica_lag_};
+          .max_replica_lag = facts_.max_replica_lag};
 }
 
 ExitCode Daemon::StartMonitor(absl::Status* status) {

@@ -145,7 +145,6 @@ class Daemon {
   monitor::Activity activity_;             // used on the loop's thread
   monitor::CallMeter call_meter_{clock_};  // likewise
   std::optional<duties::ScrubProgress> scrub_progress_;  // likewise
-  const std::chrono::milliseconds max_replica_lag_ = settings_.monitor.max_replica_lag;
   std::atomic<bool> failed_ = false;
   std::atomic<bool> uses_storage_ = true;
   bool serving_ = false;

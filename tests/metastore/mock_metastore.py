@@ -93,7 +93,7 @@ class MockMetastore:
         if delete:
             self.writers.pop(f"{database}.{name}", None)
         if delete and ("EXTERNAL" not in table.parameters or "external.table.purge" in table.parameters):
-            shutil.rmtree(Path(table.sd.location.removeprefix("file:")))
+            shutil.rmtree(Path(table.sd.location.removeprefix("file:")), ignore_errors=True)
 
     def get_all_tables(self, database: str) -> list[str]:
         return [table.tableName for table in self.tables.values() if table.dbName == database]

@@ -23,6 +23,14 @@ class CutoverTest(FollowerTest):
     def in_hive(self, name="t"):
         return self.hms.get_table_req(hive.GetTableRequest(self.db, name, hive.ClientCapabilities([2]))).table
 
+    def grant(self):
+        self.hms.grant_privileges(hive.PrivilegeBag([hive.HiveObjectPrivilege(
+            "ann", hive.PrivilegeGrantInfo("SELECT", "bob", 1, False), hive.HiveObjectRef(self.db, "t", objectType=3), 1)]))
+
+    def assert_one_table_with_its_grant(self):
+        self.assertEqual([one.principalName for one in self.hms.list_privileges(hive.HiveObjectRef(self.db, "t", objectType=3))], ["ann"])
+        self.assertEqual(self.hms.get_all_tables(self.db), ["t"])
+
     def writers(self, name):
         """Who can write the table."""
         described = self.try_ctl("describe", f"{self.db}.{name}", "--json")
@@ -34,8 +42,7 @@ class Cutover(CutoverTest):
     def test_there_and_back_twice(self):
         directory, table, rows = self.filled(second="abort"), f"{self.db}.t", list(ROWS_WITHOUT_SECOND)
         definition = self.in_hive()
-        on_table = hive.HiveObjectRef(self.db, "t", objectType=3)
-        self.hms.grant_privileges(hive.PrivilegeBag([hive.HiveObjectPrivilege("ann", hive.PrivilegeGrantInfo("SELECT", "bob", 1, False), on_table, 1)]))
+        self.grant()
         self.replicate()
         self.ctl("iceberg", "sync", table, "--to", f"lake{self.db}.t")
         for high in 5, 6:
@@ -56,8 +63,7 @@ class Cutover(CutoverTest):
             self.assert_dump(directory, rows)
         self.assertEqual((self.in_hive().sd.cols, self.in_hive().sd.outputFormat), (definition.sd.cols, definition.sd.outputFormat))
         self.assertFalse({"EXTERNAL", "no_cleanup", "NO_CLEANUP", "skep.fence"} & set(self.in_hive().parameters))
-        self.assertEqual([one.principalName for one in self.hms.list_privileges(on_table)], ["ann"])
-        self.assertEqual(self.hms.get_all_tables(self.db), ["t"])
+        self.assert_one_table_with_its_grant()
 
     def test_what_was_made_in_skep_goes_back_too(self):
         self.define("t", partitioned=True)
@@ -135,6 +141,7 @@ class Cutover(CutoverTest):
 
     def test_a_kill_leaves_at_most_one_writer(self):
         directory = self.filled(second="abort")
+        self.grant()
         self.assertFalse(self.kill_after_change("promote", 1))
         self.assertEqual(self.writers("t"), "")
         self.ctl(*self.move("failback"))
@@ -144,9 +151,15 @@ class Cutover(CutoverTest):
             self.ctl(*self.move("promote"))
             finished = self.kill_after_change("failback", count)
             self.assertIn(self.writers("t"), ("", "Hive", "Skep"))
+            if count == 3:  # the new definition is not external yet
+                self.hms.drop_table(self.db, "t", True)
+            elif count == 2:  # the former one has been dropped
+                self.ctl(*self.move("promote"))
+                self.assertEqual(self.in_hive().tableType, "VIRTUAL_VIEW")
             self.ctl(*self.move("failback"))
             self.assertEqual(self.writers("t"), "Hive")
             self.assert_dump(directory, ROWS_WITHOUT_SECOND)
+            self.assert_one_table_with_its_grant()
             if finished:
                 break
         self.assertEqual(count, 7)
@@ -158,6 +171,9 @@ class Cutover(CutoverTest):
         self.sql(f"INSERT INTO t VALUES (9, 'z'); CREATE TABLE other (k int) LOCATION '{self.root}/own'")
         self.fails("rename one of them", *self.move("failback"))
         self.sql("ALTER TABLE other RENAME TO own")
+        self.proxy.before["alter_table_with_environment_context"] = lambda: self.write("t", end="abort")
+        self.fails("Hive has just changed it", *self.move("failback"))
+        self.assertEqual(self.in_hive().tableType, "MANAGED_TABLE")
         self.ctl(*self.move("failback"))
         self.assert_dump(directory, [*ROWS, NEW_ROW])
 

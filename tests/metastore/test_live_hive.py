@@ -10,6 +10,7 @@ import re
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from harness import SKEPCTL, DaemonTest, wait_for
 from hive_client import HiveError
@@ -81,6 +82,13 @@ class Hive4(DaemonTest):
             self.assertRegex(done.stderr, REFUSALS, self.history)
             return None
         return tuple(sorted((tuple(json.loads(line).values()) for line in done.stdout.splitlines()), key=repr))
+
+    def in_python(self):
+        script = "import json, skep; print(json.dumps(skep.connect().sql('SELECT * FROM live.t').to_arrow().to_pylist()))"
+        done = run([*self.launcher, os.environ["SKEP_TEST_PYTHON"], "-c", script],
+                   env=self.env | {"PYTHONPATH": f"{os.environ['PYTHONPATH']}:{Path(__file__).parents[2]}/build/deps/python"})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return [(row["k"], row["s"], row["p"]) for row in json.loads(done.stdout)]
 
     def command(self, name, *options):
         return [name, "live.*", "--metastore", f"thrift://localhost:{self.relay.server_address[1]}", *self.flags, *options]
@@ -218,6 +226,7 @@ class Hive4(DaemonTest):
         self.await_compactions()
         rows = self.await_replica()
         self.verify_iceberg_copy()
+        self.assertCountEqual(self.in_python(), rows)
 
         self.restart(options=("--warehouse.roots", self.root))
         self.ctl(*self.command("promote", "--yes"))

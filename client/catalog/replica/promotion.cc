@@ -8,7 +8,6 @@
 #include "client/table/warehouse_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/transformed.h"
-#include "storage/compact/trash/trash.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
 #include "storage/table/fenced_file_system.h"
@@ -51,14 +50,8 @@ absl::Status RemoveUncommitted(TransactionCore& txn,
                                const TableInfo& replica,
                                const ValidIds& ids,
                                Timestamp now) {
-  const compact::TrashBatch batch{now, compact::TrashReason::kAborted};
   const auto remove = [&](const std::string& partition, const std::string& name) {
-    const std::string dir = PartitionDirectory(replica.location, partition);
-    absl::Status moved = compact::MoveToTrash(fs, dir, name, batch);
-    if (absl::IsNotFound(moved)) return absl::OkStatus();  // the daemon was faster
-    SKEP_RETURN_IF_ERROR(moved);
-    SKEP_RETURN_IF_ERROR(fs.SyncDirectory(batch.PathIn(dir)));
-    return fs.SyncDirectory(dir);
+    return TrashAborted(fs, PartitionDirectory(replica.location, partition), name, now);
   };
   SKEP_RETURN_IF_ERROR(ForEachUncommitted(txn, fs, replica, &ids, nullptr, remove));
   return fs.RemoveTree(fs::JoinPath(replica.location, StagingArea::kDirectory));

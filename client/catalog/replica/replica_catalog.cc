@@ -14,6 +14,7 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/compact/trash/trash.h"
 #include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
@@ -186,6 +187,18 @@ absl::Status ForEachUncommitted(
     for (const std::string& name : names) SKEP_RETURN_IF_ERROR(visit(partition, name));
   }
   return absl::OkStatus();
+}
+
+absl::Status TrashAborted(fs::FileSystem& fs,
+                          const std::string& dir,
+                          const std::string& name,
+                          Timestamp now) {
+  const compact::TrashBatch batch{now, compact::TrashReason::kAborted};
+  const absl::Status moved = compact::MoveToTrash(fs, dir, name, batch);
+  if (absl::IsNotFound(moved)) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(moved);
+  SKEP_RETURN_IF_ERROR(fs.SyncDirectory(batch.PathIn(dir)));
+  return fs.SyncDirectory(dir);
 }
 
 void NoteRound(Session& target, uint64_t source_store, const TableChoice& tables, MonoTime began) {

@@ -75,6 +75,12 @@ absl::Status ForEachUncommitted(TransactionCore& txn,
                                 const std::function<absl::Status(const std::string& partition,
                                                                  const std::string& name)>& visit);
 
+// Moves `name` in `dir` to the trash and syncs, unless the daemon was faster.
+absl::Status TrashAborted(fs::FileSystem& fs,
+                          const std::string& dir,
+                          const std::string& name,
+                          Timestamp now);
+
 // The round has succeeded either way. Without this, the target reports too long a lag.
 void NoteRound(Session& target, uint64_t source_store, const TableChoice& tables, MonoTime began);
 
