@@ -29,9 +29,10 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         return ["--hive", path] if path else []
 
     return {
-        "compact": script("cli/compact", *hive(options.hive_compact), *(["--earlier", options.earlier] if options.earlier else [])),
+        "compact": script("cli/compact", *hive(options.hive_compact), *(["--hive-run", options.hive_run] if options.hive_run else []),
+                          *(["--earlier", options.earlier] if options.earlier else [])),
         "sql": script("cli/sql", *hive(options.hive_run)),
-        **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill")},
+        **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill", "wide")},
         "past": script("cli/past"),
         "ingest": script("cli/ingest"),
         "kafka": script("cli/kafka"),

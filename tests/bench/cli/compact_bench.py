@@ -15,7 +15,8 @@ from pathlib import Path
 import duckdb
 from bench_support import ROUNDS, daemon, report, run, seconds
 
-DDL = """CREATE TABLE {} (id BIGINT, name STRING, amount DECIMAL(12,2), ts TIMESTAMP) STORED AS ORC
+COLUMNS = "id BIGINT, name STRING, amount DECIMAL(12,2), ts TIMESTAMP"
+DDL = f"""CREATE TABLE {{}} ({COLUMNS}) STORED AS ORC
     TBLPROPERTIES ('transactional'='true', 'NO_CLEANUP'='true')"""
 
 
@@ -35,14 +36,31 @@ class Round:
     size: int
 
 
-def make_table(skepctl: list[str], home: Path, table: Table) -> Path:
-    """Returns its directory."""
-    source = home / "rows.parquet"
+def write_rows(path: Path, first: int, count: int) -> None:
     duckdb.sql(f"""COPY (
         SELECT CAST(hash(range, 1) >> 24 AS BIGINT) AS id, 'customer-' || hash(range, 2) % 100000000 AS name,
                CAST(CAST(hash(range, 3) % 10000000 AS BIGINT) * 0.01 AS DECIMAL(12,2)) AS amount,
                epoch_ms(1600000000000 + CAST(hash(range, 4) % 150000000000 AS BIGINT)) AS ts
-        FROM range({table.rows})) TO '{source}'""")
+        FROM range({first}, {first + count})) TO '{path}'""")
+
+
+def make_table_in_hive(hive_run: str, kept: Path, home: Path, table: Table) -> Path:
+    """Hive takes minutes, so its table is kept for later runs."""
+    if not kept.exists():
+        script, count = [DDL.format("t"), "SET hive.stats.column.autogather=false"], table.rows // table.deltas
+        for delta in range(table.deltas):
+            (rows := home / f"rows{delta}").mkdir()
+            write_rows(rows / "rows.parquet", delta * count, count)
+            script += [f"CREATE EXTERNAL TABLE r{delta} ({COLUMNS}) STORED AS PARQUET LOCATION '{rows}'", f"INSERT INTO t SELECT * FROM r{delta}"]
+        (home / "script.sql").write_text(";\n".join([*script, "DELETE FROM t WHERE id % 100 = 37", ""]))
+        run([hive_run], home / "script.sql", home / "written")
+        shutil.copytree(next((home / "written").rglob("delete_delta_*")).parent, kept, ignore=shutil.ignore_patterns("*.crc"))
+    return shutil.copytree(kept, home / table.name, ignore=None if table.deletes else shutil.ignore_patterns("delete_delta_*"))
+
+
+def make_table(skepctl: list[str], home: Path, table: Table) -> Path:
+    """Returns its directory."""
+    write_rows(source := home / "rows.parquet", 0, table.rows)
     run(skepctl, "sql", "-q", DDL.format(table.name))
     run(skepctl, "ingest", f"default.{table.name}", source, "-q", "--batch-size=1",
         f"--commit-every={table.rows // table.deltas}")
@@ -69,10 +87,10 @@ def time_compaction(skepctl: list[str], home: Path, source: Path) -> Round:
     return Round(copying, compacting, size)
 
 
-def measure(daemons: list[tuple[list[str], Path]], table: Table, hive_compact: str | None) -> None:
+def measure(daemons: list[tuple[list[str], Path]], table: Table, source: Path, hive_compact: str | None) -> None:
     """A second daemon is an earlier release, which compacts the same files."""
-    skepctl, home = daemons[0]
-    source, ddl = make_table(skepctl, home, table), home / "ddl.sql"
+    home = daemons[0][1]
+    ddl = home / "ddl.sql"
     current, *earlier = zip(*([time_compaction(*one, source) for one in daemons] for _ in range(2 * ROUNDS + 1)))
     ours = [one.compacting for one in current]
     report(f"compaction {table.description} / cp + sync", [one.copying for one in current], ours)
@@ -95,6 +113,7 @@ def main() -> None:
     parser.add_argument("--earlier", type=Path, metavar="BUILD", help="an earlier release to compare with")
     parser.add_argument("--hive", metavar="PROGRAM",
                         help='runs Hive\'s compactor as PROGRAM TABLE DDL WRITE_IDS major OUT; prints {"seconds": N}')
+    parser.add_argument("--hive-run", metavar="PROGRAM", help="has Hive write the large tables, as PROGRAM SCRIPT WAREHOUSE")
     options = parser.parse_args()
     duckdb.sql("SET enable_progress_bar = false")
     tables = [Table("clean", "without deletes", options.rows, 20),
@@ -103,8 +122,13 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         daemons = [stack.enter_context(daemon(build)) for build in (options.build, options.earlier) if build]
         for table in tables:
-            if options.only in (None, table.name):
-                measure(daemons, table, options.hive if table.name != "small" else None)
+            if options.only not in (None, table.name):
+                continue
+            if options.hive_run and table.name != "small":
+                source = make_table_in_hive(options.hive_run, options.build / f"benchmarks/hive-{table.rows}", daemons[0][1], table)
+            else:
+                source = make_table(*daemons[0], table)
+            measure(daemons, table, source, options.hive if table.name != "small" else None)
 
 
 if __name__ == "__main__":
