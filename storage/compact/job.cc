@@ -323,7 +323,9 @@ class Job {
     }
   }
 
+  // A file without a recorded checksum is decoded by the scrub, and before its inputs are cleaned.
   void NoteChecksum(const std::string& output, const std::string& path, const orc::Tail& tail) {
+    if (std::ranges::any_of(tail.stripes, &orc::Stripe::undecoded)) return;
     if (tail.checksum) checksums_[fs::JoinPath(output, fs::BaseName(path))] = *tail.checksum;
   }
 

@@ -30,6 +30,7 @@ class BucketFiles {
         SKEP_ASSIGN_OR_RETURN(source_, OpenStripes(fs_, file->source, merge_.time_defaults));
       }
       SKEP_RETURN_IF_ERROR(writer_->CopyStripe(*source_, stripe->index));
+      writer_->SetUndecoded(stripe->undecoded);
       totals_.rows_read += stripe->rows;
       options_.on_written({.copied = stripe->bytes}, stripe->rows);
     }

@@ -107,7 +107,8 @@ absl::StatusOr<SurveyedFile> SurveyFile(fs::FileSystem& fs,
     if (tail.stripes[i].rows == 0) continue;
     file.stripes.push_back({.index = i,
                             .rows = static_cast<int64_t>(tail.stripes[i].rows),
-                            .bytes = static_cast<int64_t>(tail.stripes[i].length())});
+                            .bytes = static_cast<int64_t>(tail.stripes[i].length()),
+                            .undecoded = !tail.checksum || tail.stripes[i].undecoded});
     SKEP_RETURN_IF_ERROR(SurveyStripe(cursor, row, &file));
     row += file.stripes.back().rows;
   }

@@ -30,6 +30,7 @@ struct SurveyedStripe {
   std::vector<StripeSlice> slices;  // never empty
   std::string why_rewritten;        // empty while nothing speaks against copying it
   bool interleaved = false;         // with another stripe's row ids
+  bool undecoded = false;           // no checksum vouches for it
 
   const orc::AcidKey& first() const { return slices.front().first; }
   const orc::AcidKey& last() const { return slices.back().last; }

@@ -199,11 +199,31 @@ class WithoutScrubTest(ChecksumCase):
                 self.assertEqual(self.total(table), total + 1)
                 self.wait_for_alert(0)
 
-    def test_compaction_decodes_stripes_that_nothing_has_verified_before_it_copies_them(self):
-        file, good, total = self.register_foreign("a", break_the_values)
+    def test_a_copied_stripe_stays_unverified_until_it_is_decoded(self):
+        file, _, _ = self.register_foreign("a", break_the_values)
+        reader = self.start()
+        self.send(reader, "BEGIN; SELECT 1")
+        for _ in range(2):
+            self.sql("INSERT INTO a VALUES (1)")
+            self.ctl("compact", self.name("a"), "--type", "major", "--wait")
+        shutil.copytree(max(self.path("a").glob("base_*")), self.path("b") / "base_0000003")
+        self.send(reader, "COMMIT")
+        self.wait_for_alert(1)
+        self.assertTrue(file.exists())
+        self.sql("DROP TABLE a")
+        self.wait_for_alert(0)
+        # The mark is in the file, and needs no store.
+        self.ctl("register", "table", self.name("b"), self.path("b"))
+        self.sql("ALTER TABLE b SET TBLPROPERTIES ('orc.compress'='NONE', 'orc.stripe.size'='65536'); INSERT INTO b VALUES (1)")
+        self.ctl("compact", self.name("b"), "--type", "major")
+        self.wait_for_alert(1)
+        self.assertEqual(len(list(self.path("b").glob("base_*"))), 2)
+        self.sql("DROP TABLE b")
+        self.wait_for_alert(0)
+
+    def test_a_copied_stripe_of_another_program_gets_checksums(self):
+        _, good, total = self.register_foreign("a")
         self.sql("INSERT INTO a VALUES (1)")
-        self.fails(f"{file} has damaged", "compact", self.name("a"), "--type", "major", "--wait")
-        overwrite(file, good)
         self.compact(self.name("a"), "major")
         self.assertIn(good[3:len(good) // 2], self.one("a", "base_*/bucket_*").read_bytes())
         self.assertEqual(self.total("a"), total + 1)

@@ -17,7 +17,7 @@ absl::Status VerifyAcidInput(fs::FileSystem& fs,
                              const CompactionRequest& request,
                              const std::string& relative,
                              int64_t size,
-                             const SurveyedFile* file,
+                             SurveyedFile* file,
                              const Action& poll) {
   const FileRecord& record = request.recorded;
   const std::string path = fs::JoinPath(request.directory, relative);
@@ -29,17 +29,10 @@ absl::Status VerifyAcidInput(fs::FileSystem& fs,
         request.directory, record, relative, request.kind, request.format);
     SKEP_RETURN_IF_ERROR(table::VerifyFile(fs, whole, poll).status());
   }
-  if (file == nullptr || own) return absl::OkStatus();
-  if (recorded && recorded->size >= file->source.logical_length.value_or(size)) {
-    return absl::OkStatus();
+  if (file != nullptr && recorded && recorded->size >= file->source.logical_length.value_or(size)) {
+    for (SurveyedStripe& stripe : file->stripes) stripe.undecoded = false;
   }
-  std::vector<size_t> copied;
-  for (const SurveyedStripe& stripe : file->stripes) {
-    if (stripe.copied()) copied.push_back(stripe.index);
-  }
-  if (copied.empty()) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(const auto reader, OpenStripes(fs, file->source, {}));
-  return table::DecodeStripes(*reader, copied, poll);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -47,13 +40,13 @@ absl::Status VerifyAcidInput(fs::FileSystem& fs,
 absl::Status VerifyInputRows(fs::FileSystem& fs,
                              const CompactionRequest& request,
                              const table::Manifest& files,
-                             const Inputs& inputs,
+                             Inputs& inputs,
                              const TaskRunner& runner) {
   constexpr size_t kFilesPerTask = 16;  // most take no time
-  std::map<std::string, const SurveyedFile*> surveyed;
-  for (const auto& [number, bucket] : inputs.buckets) {
-    for (const SurveyedFile& file : bucket.inserts) surveyed[file.source.path] = &file;
-    for (const SurveyedFile& file : bucket.deletes) surveyed[file.source.path] = &file;
+  std::map<std::string, SurveyedFile*> surveyed;
+  for (auto& [number, bucket] : inputs.buckets) {
+    for (SurveyedFile& file : bucket.inserts) surveyed[file.source.path] = &file;
+    for (SurveyedFile& file : bucket.deletes) surveyed[file.source.path] = &file;
   }
   const std::vector<std::pair<std::string, int64_t>> all(files.begin(), files.end());
   const size_t tasks = std::max(std::min(all.size(), runner.threads), all.size() / kFilesPerTask);
@@ -62,7 +55,7 @@ absl::Status VerifyInputRows(fs::FileSystem& fs,
       const auto& [relative, size] = all[i];
       const std::string path = fs::JoinPath(request.directory, relative);
       const auto found = surveyed.find(path);
-      const SurveyedFile* const file = found == surveyed.end() ? nullptr : found->second;
+      SurveyedFile* const file = found == surveyed.end() ? nullptr : found->second;
       SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(
           VerifyAcidInput(fs, request, relative, size, file, task.poll), path));
     }

@@ -16,12 +16,12 @@ namespace skep::compact {
 
 // Checks what the merge of a full-ACID table will not notice by itself. It verifies what it reads
 // or copies of Skep's own files, so these are only identified. Other files are compared with their
-// recorded checksums. If there is none, the stripes that are going to be copied are decoded.
+// recorded checksums. A file that has one there has been decoded, which is noted in `inputs`.
 // Errors: kCorruptFile; kNotEnoughHistory if a file is gone.
 absl::Status VerifyInputRows(fs::FileSystem& fs,
                              const CompactionRequest& request,
                              const table::Manifest& files,
-                             const Inputs& inputs,
+                             Inputs& inputs,
                              const TaskRunner& runner);
 
 // The same for the files of an insert-only table. A copy is verified while it is made, so such a
@@ -32,7 +32,8 @@ absl::Status VerifyInputFiles(fs::FileSystem& fs,
                               FileGroup& group,
                               const Action& poll);
 
-// Reads the files of the output `name` whole. Errors: kCorruptFile.
+// Reads the files of the output `name` whole, and decodes what nothing has vouched for. Errors:
+// kCorruptFile.
 absl::Status VerifyOutputContents(fs::FileSystem& fs,
                                   const CleanRequest& request,
                                   const std::string& name);

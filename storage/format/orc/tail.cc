@@ -149,6 +149,7 @@ absl::Status TakeStripes(const std::string& path,
     if (out->checksum) {
       stripe.checksums_length = info.skep_checksums_length();
       stripe.footer_checksum = info.skep_footer_checksum();
+      stripe.undecoded = info.skep_undecoded();
     }
     uint64_t end = stripe.offset;
     for (const uint64_t part :

@@ -46,6 +46,8 @@ struct Stripe {
   // the CRC-32C of the stripe's footer and them.
   uint64_t checksums_length = 0;
   uint32_t footer_checksum = 0;
+  // It was copied before anything had decoded it, so those checksums may be of damaged bytes.
+  bool undecoded = false;
   uint64_t length() const { return index_length + data_length + footer_length; }
 };
 

@@ -64,9 +64,14 @@ absl::Status FileVerifier::OpenOrc(fs::FileSystem& fs, const FileToVerify& file)
   }
   const orc::Tail& tail = (*reader)->tail();
   expected_ = tail.checksum;
-  if (expected_ || tail.rows == 0) return absl::OkStatus();
+  std::vector<size_t> undecoded;
+  for (size_t i = 0; i < tail.stripes.size(); ++i) {
+    if (!tail.checksum || tail.stripes[i].undecoded) undecoded.push_back(i);
+  }
+  if (undecoded.empty() || tail.rows == 0) return absl::OkStatus();
   bytes_per_row_ = static_cast<double>(file.size) / static_cast<double>(tail.rows);
-  SKEP_ASSIGN_OR_RETURN(rows_, (*reader)->Read({.acid_runs = true, .dictionaries = true}));
+  SKEP_ASSIGN_OR_RETURN(
+      rows_, (*reader)->Read({.stripes = undecoded, .acid_runs = true, .dictionaries = true}));
   return absl::OkStatus();
 }
 
@@ -97,21 +102,6 @@ absl::StatusOr<uint32_t> VerifyFile(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(verifier.Step().status());
   }
   return verifier.checksum();
-}
-
-absl::Status DecodeStripes(orc::Reader& reader,
-                           const std::vector<size_t>& stripes,
-                           const fs::Poll& poll) {
-  for (const size_t stripe : stripes) {
-    SKEP_ASSIGN_OR_RETURN(
-        const auto rows,
-        reader.Read({.stripes = std::vector{stripe}, .acid_runs = true, .dictionaries = true}));
-    for (int64_t decoded = 1; decoded > 0;) {
-      SKEP_RETURN_IF_ERROR(poll());
-      SKEP_ASSIGN_OR_RETURN(decoded, DecodeBatch(*rows));
-    }
-  }
-  return absl::OkStatus();
 }
 
 std::optional<fs::ExpectedContents> OwnContents(const orc::Tail& tail) {

@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -34,7 +33,8 @@ struct FileToVerify {
 
 // Compares a file with the given checksum, or else with the one in the tail of Skep's own ORC and
 // Parquet files. An ORC file with neither is decoded, because a checksum of damaged bytes would
-// vouch for them. Any other file is taken as it is. Thread-compatible.
+// vouch for them. So are the stripes that a compaction has copied from such a file, unless a
+// checksum is given. Any other file is taken as it is. Thread-compatible.
 class FileVerifier {
  public:
   // Errors here and in Step: kCorruptFile naming the file; NOT_FOUND; those of reading.
@@ -62,11 +62,6 @@ class FileVerifier {
 absl::StatusOr<uint32_t> VerifyFile(fs::FileSystem& fs,
                                     const FileToVerify& file,
                                     const fs::Poll& poll = nullptr);
-
-// Decodes the stripes. Values that Skep refuses to show are no damage. Errors: kCorruptFile.
-absl::Status DecodeStripes(orc::Reader& reader,
-                           const std::vector<size_t>& stripes,
-                           const fs::Poll& poll);
 
 // What the tail of one of Skep's own ORC files says of the whole. Unset for any other file.
 std::optional<fs::ExpectedContents> OwnContents(const orc::Tail& tail);

@@ -51,6 +51,7 @@ class AcidFile {
   // As AcidWriter::CopyStripe. Precondition of the second: the first was OK.
   absl::Status CheckCopy(const Reader& source, size_t stripe) const;
   absl::Status CopyStripe(Reader& source, size_t stripe);
+  void SetUndecoded(bool undecoded) { tail_.stripes.back().undecoded = undecoded; }
   absl::Status AppendStripe(const EncodedStripe& stripe);
   // Finished stripes go to `sink` instead of the file, which may then be null.
   void set_stripe_sink(StripeSink sink) { sink_ = std::move(sink); }

@@ -40,6 +40,7 @@ proto::Footer FooterOf(const TailContents& contents, uint64_t body_length, uint3
     info->set_number_of_rows(stripe.rows);
     info->set_skep_checksums_length(stripe.checksums_length);
     info->set_skep_footer_checksum(stripe.footer_checksum);
+    if (stripe.undecoded) info->set_skep_undecoded(true);
     rows += stripe.rows;
   }
   AppendTypes(contents.types, &footer);

@@ -33,6 +33,7 @@ class FileWriter : public Interface {
     SKEP_RETURN_IF_ERROR(content_.CheckCopy(source, stripe));
     return Guard([&] { return content_.CopyStripe(source, stripe); });
   }
+  void SetUndecoded(bool undecoded) final { content_.SetUndecoded(undecoded); }
   absl::Status AppendStripe(const EncodedStripe& stripe) final {
     return Guard([&] { return content_.AppendStripe(stripe); });
   }

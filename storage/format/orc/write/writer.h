@@ -123,6 +123,8 @@ class AcidWriter : public EventWriter {
   // Errors: kNotSupported saying why the stripe cannot be part of this file (stripe_copy.h):
   // nothing was written then, and its events can be appended instead. As Append and Reader::Read.
   virtual absl::Status CopyStripe(Reader& source, size_t stripe) = 0;
+  // Sets Stripe::undecoded of the one that has just been copied, which otherwise has its source's.
+  virtual void SetUndecoded(bool undecoded) = 0;
   // Ends the stripe and appends one from an encoder with the same columns and options.
   virtual absl::Status AppendStripe(const EncodedStripe& stripe) = 0;
 };
