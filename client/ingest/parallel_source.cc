@@ -12,7 +12,10 @@
 namespace skep::ingest {
 namespace {
 
-constexpr size_t kPartBytes = 256 << 10;
+// Each column of a batch has a fixed cost, so a wide table needs larger parts.
+constexpr size_t kPartBytesPerColumn = 2 << 10;
+constexpr size_t kMinPartBytes = 256 << 10;
+constexpr size_t kMaxPartBytes = 2 << 20;
 constexpr size_t kPartsAtOnce = 16;
 constexpr int kMaxSerialBatches = 64;
 
@@ -30,10 +33,10 @@ struct TextPart {
 };
 
 // Leaves out the last lines, which are too few for a part.
-std::vector<TextPart> CutAtLineBreaks(std::string_view text) {
+std::vector<TextPart> CutAtLineBreaks(std::string_view text, size_t part_bytes) {
   std::vector<TextPart> parts;
   while (parts.size() < kPartsAtOnce) {
-    const size_t end = text.substr(0, 2 * kPartBytes).find('\n', kPartBytes);
+    const size_t end = text.substr(0, 2 * part_bytes).find('\n', part_bytes);
     if (end == std::string_view::npos) break;
     parts.push_back({text.substr(0, end + 1)});
     text.remove_prefix(end + 1);
@@ -48,7 +51,11 @@ class ParallelSource final : public RowSource {
 
   absl::StatusOr<std::vector<Column>> InferColumns() override { return source_->InferColumns(); }
   bool IsEmptyText() const override { return source_->IsEmptyText(); }
-  absl::Status Start(const Target& target) override { return source_->Start(target); }
+  absl::Status Start(const Target& target) override {
+    part_bytes_ =
+        std::clamp(target.columns.size() * kPartBytesPerColumn, kMinPartBytes, kMaxPartBytes);
+    return source_->Start(target);
+  }
   bool HasColumn(int column) const override { return source_->HasColumn(column); }
   int64_t bytes_read() const override { return source_->bytes_read(); }
   RowPlaces Places() const override { return last_.rows ? last_.places : source_->Places(); }
@@ -60,6 +67,8 @@ class ParallelSource final : public RowSource {
     if (ready_.empty() && source_->lines() >= serial_until_) ParseAhead();
     if (ready_.empty()) {
       last_ = {};
+      if (part_bytes_ > kMinPartBytes && source_->input().text().size() < kMinPartBytes)
+        source_->input().FillAhead(part_bytes_);
       return source_->Next(max_rows);
     }
     const ParsedBatch& next = ready_.front();
@@ -94,8 +103,8 @@ class ParallelSource final : public RowSource {
   }
 
   void ParseAhead() {
-    source_->input().FillAhead((kPartsAtOnce + 1) * kPartBytes);
-    std::vector<TextPart> parts = CutAtLineBreaks(source_->input().text());
+    source_->input().FillAhead((kPartsAtOnce + 1) * part_bytes_);
+    std::vector<TextPart> parts = CutAtLineBreaks(source_->input().text(), part_bytes_);
     const compact::TaskRunner runner{compact::AvailableCores(), absl::OkStatus};
     const bool all_parsed =
         runner.Run(parts.size(), [&](const auto& task) { return Parse(parts[task.index]); }).ok();
@@ -113,6 +122,7 @@ class ParallelSource final : public RowSource {
 
   const std::unique_ptr<TextSource> source_;
   const InputOptions& options_;
+  size_t part_bytes_ = kMinPartBytes;
   std::deque<ParsedBatch> ready_;
   int64_t taken_ = 0;  // rows of the first of those
   ParsedBatch last_;   // without rows if `source_` parsed it

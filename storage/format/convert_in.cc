@@ -17,6 +17,7 @@
 #include "storage/format/retype.h"
 #include "storage/format/timestamp_type.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/column_index.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
 #include "storage/model/table.h"
@@ -189,40 +190,35 @@ class Inward {
   }
 };
 
-const arrow::Field* FieldOf(const arrow::Schema& schema, const std::string& name, int* index) {
-  for (*index = 0; *index < schema.num_fields(); ++*index) {
-    if (AsciiLower(schema.field(*index)->name()) == name) return schema.field(*index).get();
-  }
-  return nullptr;
-}
-
-absl::Status CheckNames(const arrow::Schema& schema, const std::vector<Column>& columns) {
-  std::vector<std::string> seen;
-  for (const auto& field : schema.fields()) {
-    const std::string name = AsciiLower(field->name());
-    const bool known = FindColumn(columns, name) != nullptr;
-    if (!known || std::find(seen.begin(), seen.end(), name) != seen.end()) {
+// For each column, the index of its field, or -1.
+absl::StatusOr<std::vector<int>> MatchFields(const arrow::Schema& schema, const std::vector<Column>& columns) {
+  const ColumnIndex by_name(columns);
+  std::vector<int> fields(columns.size(), -1);
+  for (int i = 0; i < schema.num_fields(); ++i) {
+    const std::string name = AsciiLower(schema.field(i)->name());
+    const std::span<const size_t> known = by_name.PositionsOf(name);
+    if (known.empty() || fields[known.front()] >= 0) {
       return MakeError(
           ErrorReason::kInvalidRequest,
-          known ? "the batch has column " + name + " twice" : "the table has no column " + name,
+          known.empty() ? "the table has no column " + name : "the batch has column " + name + " twice",
           {{"column", name}});
     }
-    seen.push_back(name);
+    for (const size_t position : known) fields[position] = i;
   }
-  return absl::OkStatus();
+  return fields;
 }
 
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToVocabulary(
     const arrow::RecordBatch& batch, const std::vector<Column>& columns) {
-  SKEP_RETURN_IF_ERROR(CheckNames(*batch.schema(), columns));
+  SKEP_ASSIGN_OR_RETURN(const std::vector<int> fields, MatchFields(*batch.schema(), columns));
   arrow::ArrayVector arrays;
   for (const Column& column : columns) {
-    int index = 0;
+    const int index = fields[arrays.size()];
     Inward inward;
     absl::StatusOr<ArrayPtr> array;
-    if (FieldOf(*batch.schema(), column.name, &index) == nullptr) {
+    if (index < 0) {
       array = Nulls(column.type, batch.num_rows());
     } else {
       SKEP_ASSIGN_OR_RETURN(const ArrayPtr from, WithoutOffsets(batch.column(index)));

@@ -9,6 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
+#include "storage/model/column_index.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
 #include "storage/model/hive/storage_properties.h"
@@ -64,15 +65,13 @@ absl::Status CheckPositionsFit(const std::vector<Column>& file_columns,
 
 // Hive 3 matches columns by name and Hive 4 by position. Where the two disagree, the file cannot
 // tell whether columns were moved or renamed.
-absl::Status CheckSamePosition(const std::vector<Column>& file_columns,
-                               const std::vector<Column>& table_columns,
+absl::Status CheckSamePosition(const ColumnIndex& in_file, const ColumnIndex& in_table,
                                const std::string& name,
                                const std::string& path) {
-  const Column* own = FindColumn(table_columns, name);
-  if (own == nullptr) return absl::OkStatus();
-  const size_t position = own - table_columns.data();
-  for (size_t i = 0; i < file_columns.size(); ++i) {
-    if (i == position || file_columns[i].name != name) continue;
+  const size_t position = in_table.PositionOf(name);
+  if (position == in_table.columns().size()) return absl::OkStatus();
+  for (const size_t i : in_file.PositionsOf(name)) {
+    if (i == position) continue;
     return Evolved(
         path,
         name,
@@ -86,20 +85,19 @@ absl::Status CheckSamePosition(const std::vector<Column>& file_columns,
 
 // A name that the file lacks at a position that it has is a rename, unless columns also moved or
 // were dropped.
-absl::Status CheckUnambiguous(const std::vector<Column>& file_columns,
-                              const std::vector<Column>& table_columns,
+absl::Status CheckUnambiguous(const ColumnIndex& in_file, const ColumnIndex& in_table,
                               const std::string& name,
                               const std::string& path) {
-  SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, name, path));
-  const size_t position =
-      std::ranges::find(table_columns, name, &Column::name) - table_columns.begin();
+  SKEP_RETURN_IF_ERROR(CheckSamePosition(in_file, in_table, name, path));
+  const std::vector<Column>& file_columns = in_file.columns();
+  const size_t position = in_table.PositionOf(name);
   if (position >= file_columns.size() || file_columns[position].name == name) {
     return absl::OkStatus();
   }
   for (const Column& column : file_columns) {
-    SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
+    SKEP_RETURN_IF_ERROR(CheckSamePosition(in_file, in_table, column.name, path));
   }
-  if (file_columns.size() <= table_columns.size()) return absl::OkStatus();
+  if (file_columns.size() <= in_table.columns().size()) return absl::OkStatus();
   return Evolved(path,
                  name,
                  fmt::format("is not in the file, which has `{}` instead (renamed or replaced?)",
@@ -121,25 +119,23 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
   const bool careful = matching == ColumnMatching::kUnambiguous;
   if (unnamed && careful)
     SKEP_RETURN_IF_ERROR(CheckPositionsFit(file_columns, table_columns, path));
+  const ColumnIndex in_file(file_columns);
+  const ColumnIndex in_table(table_columns);
+  const auto stored_at = [&](size_t i) { return i < file_columns.size() ? &file_columns[i] : nullptr; };
   for (const Column& column : wanted) {
     if (careful && unnamed) {
-      SKEP_RETURN_IF_ERROR(CheckSamePosition(file_columns, table_columns, column.name, path));
+      SKEP_RETURN_IF_ERROR(CheckSamePosition(in_file, in_table, column.name, path));
     } else if (careful) {
-      SKEP_RETURN_IF_ERROR(CheckUnambiguous(file_columns, table_columns, column.name, path));
+      SKEP_RETURN_IF_ERROR(CheckUnambiguous(in_file, in_table, column.name, path));
     }
-    const Column* namesake = FindColumn(file_columns, column.name);
-    const Column* source = namesake;
-    if (unnamed || matching != ColumnMatching::kName) {
-      const size_t position =
-          std::ranges::find(table_columns, column.name, &Column::name) - table_columns.begin();
-      source = position < file_columns.size() ? &file_columns[position] : nullptr;
-    }
+    const Column* namesake = stored_at(in_file.PositionOf(column.name));
+    const Column* source = unnamed || matching != ColumnMatching::kName ? stored_at(in_table.PositionOf(column.name)) : namesake;
     const bool retyped = source != nullptr && !SameTypeIgnoreCase(source->type, column.type);
     mapping.by_name_ &= source == namesake && !retyped;
     mapping.evolved_ |= retyped || (source != namesake && !unnamed);
     mapping.source_.emplace_back();
     if (source == nullptr) continue;
-    if (std::ranges::count(file_columns, source->name, &Column::name) > 1) {
+    if (in_file.PositionsOf(source->name).size() > 1) {
       return Evolved(path, source->name, "is named twice in the file", "rewrite the file");
     }
     auto cast = format::Cast::Make(source->type, column.type, rule);

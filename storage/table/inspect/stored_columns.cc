@@ -207,6 +207,7 @@ void StoredColumnCheck::NoteMisaligned(const std::vector<Column>& stored,
       matching_ == ColumnMatching::kName ? ColumnMatching::kPosition : ColumnMatching::kName;
   for (size_t i = 0; i < changed_.columns.size(); ++i) {
     const Column& column = changed_.columns[i];
+    if (i < stored.size() && stored[i].name == column.name) continue;
     const auto other = ColumnMapping::Make(stored, changed_.columns, {column}, "", opposite);
     if (!other.ok() || other->SourceOf(0) != mapping.SourceOf(i)) misaligned_.insert(column.name);
   }
