@@ -318,7 +318,8 @@ void Daemon::StartDuties() {
   };
   note_scrub(std::nullopt);
   if (settings_.scrub.enabled && restore_report_.empty()) {
-    options.scrubber = {settings_.scrub.interval, settings_.scrub.rate, note_scrub};
+    options.scrubber = {settings_.scrub.interval, settings_.scrub.rate, note_scrub,
+                        settings_.scrub.max_rate, settings_.scrub.cold_storage};
   }
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);

@@ -81,7 +81,8 @@ duties::Duties::Options DutyOptionsOf(const Settings& settings, bool restored) {
   options.sweeper = {.interval = SweepInterval(settings),
                      .clean = options.cleaner.has_value(),
                      .trash_retention = settings.cleaner.trash_retention,
-                     .aborted_retention = settings.cleaner.aborted_retention};
+                     .aborted_retention = settings.cleaner.aborted_retention,
+                     .quiet_interval = settings.cleaner.quiet_interval};
   return options;
 }
 

@@ -26,6 +26,7 @@ struct ScrubProgress {
   int64_t bytes_per_second = 0;
   int64_t due_bytes = 0;
   std::chrono::milliseconds overdue{0};  // the most among the files that have been checked before
+  int64_t total_bytes = 0;               // of all files, with the charge for opening them
 };
 
 }  // namespace skep::duties

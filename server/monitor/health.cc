@@ -173,13 +173,23 @@ void FindScrubBehind(const Overview& o, Findings& found) {
   const duties::ScrubProgress& scrub = *o.daemon.scrub;
   const auto patience = std::max<std::chrono::milliseconds>(scrub.interval, hours(24));
   const std::chrono::seconds needed(scrub.due_bytes / scrub.bytes_per_second);
-  if (needed <= patience && scrub.overdue <= patience) return;
+  if (needed <= patience && scrub.overdue <= patience) {
+    const std::chrono::seconds round(scrub.total_bytes / scrub.bytes_per_second);
+    if (round <= patience) return;
+    found.push_back(
+        {fmt::format("the scrub cannot finish within {}: at {} per second, all files take {}",
+                     FormatSpan(scrub.interval),
+                     FormatBytes(scrub.bytes_per_second),
+                     FormatSpan(round)),
+         "raise scrub.max_rate or scrub.interval"});
+    return;
+  }
   found.push_back(
       {fmt::format("the scrub is behind: {} are due, which takes at least {}, and it is {} late",
                    FormatBytes(scrub.due_bytes),
                    FormatSpan(needed),
                    FormatSpan(scrub.overdue)),
-       "raise scrub.rate or scrub.interval, and search skepd's log for scrub.unreadable"});
+       "raise scrub.max_rate or scrub.interval, and search skepd's log for scrub.unreadable"});
 }
 
 void FindLongTransaction(const Overview& o, Findings& found) {

@@ -1,6 +1,7 @@
 #include "server/thrift/read_guard.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -46,6 +47,7 @@ struct ReadGuard::Scan {
   std::vector<FileRecord> partitions = {};
   std::set<std::string> damaged = {};
   WriteIdSnapshot write_ids = {};  // that the reader has
+  MonoTime time = {};
 };
 
 absl::Status ReadGuard::Resolve(const state::State& state,
@@ -77,7 +79,8 @@ absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
   const TableName& table = write_ids.table;
   Scan scan;
   std::set<TxnId> readers;
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
+    scan.time = now.mono;
     std::set<std::string> partitions;
     for (const LockRow& lock : ReadLocksOn(state, table)) {
       partitions.insert(lock.resource.partition);
@@ -102,7 +105,8 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
                                   Reader reader) {
   Scan scan{.reader = reader};
   std::shared_ptr<const WriteIdSnapshot> sent;
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
+    scan.time = now.mono;
     if (const auto found = sent_.find({txn, table}); found != sent_.end()) sent = found->second;
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
@@ -125,7 +129,8 @@ absl::Status ReadGuard::Check(Scan scan) {
     const absl::MutexLock lock(&mutex_);
     if (passed_.size() > kMaxRememberedTables) passed_.clear();
     Passed& passed = passed_[table.id];
-    if (passed.write_ids != ids) passed = {.write_ids = ids};
+    if (passed.write_ids != ids || scan.time >= passed.since + std::chrono::hours(1))
+      passed = {.write_ids = ids, .since = scan.time};
     std::erase_if(scan.partitions, [&](const FileRecord& one) {
       return passed.partitions.contains(one.partition) && !scan.damaged.contains(one.partition);
     });

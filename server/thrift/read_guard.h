@@ -70,9 +70,10 @@ class ReadGuard {
   std::map<std::pair<TxnId, TableName>, std::shared_ptr<const WriteIdSnapshot>> sent_;
 
   // Listing thousands of partitions on S3 or HDFS can take longer than Trino waits for a call. So
-  // those that passed are remembered until the table's write ids change.
+  // those that passed are remembered until the table's write ids change, for at most an hour.
   struct Passed {
     ValidIds write_ids;
+    MonoTime since{};
     std::set<std::string> partitions;
   };
   absl::Mutex mutex_;

@@ -28,6 +28,7 @@ struct FileInfo {
   int64_t size = 0;
   Timestamp modified{};
   Timestamp changed{};  // POSIX's ctime, which a copy cannot preserve; elsewhere unset
+  bool is_cold = false;  // in a storage class where reading it costs extra, or needs a restore
 };
 
 // Random reads of a file whose length does not change. Thread-safe.

@@ -49,6 +49,14 @@ absl::StatusOr<S3Object> HeadS3Object(S3Client& client, const Operation& operati
           "%a, %d %b %Y %H:%M:%S GMT", reply->Header("last-modified"), &time, nullptr)) {
     object.info.modified = Timestamp(std::chrono::milliseconds(absl::ToUnixMillis(time)));
   }
+  // Reading an object moves it back to the dearest of the intelligent tiers.
+  for (const char* cold : {"STANDARD_IA",
+                           "ONEZONE_IA",
+                           "INTELLIGENT_TIERING",
+                           "GLACIER_IR",
+                           "GLACIER",
+                           "DEEP_ARCHIVE"})
+    object.info.is_cold |= reply->Header("x-amz-storage-class") == cold;
   if (reply->headers.contains(kS3KmsKeyHeader)) {
     for (const char* name : {kS3EncryptionHeader, kS3KmsKeyHeader}) {
       object.encryption[name] = reply->Header(name);

@@ -57,6 +57,7 @@ class MockS3(MockServer):
         self.uploads: dict[str, tuple[str, dict[int, bytes]]] = {}  # key and parts, by upload id
         self.upload_ids = itertools.count()
         self.encryption: dict[str, dict[str, str]] = {}  # the headers that each key was last written with
+        self.storage_class = ""  # of all objects; S3 does not name the standard one
         self.region = ""  # if set, requests must be signed for it
         # The policy.
         self.granted_prefix = ""
@@ -125,6 +126,7 @@ class MockS3(MockServer):
             return s3_error(404, "NoSuchKey")
         data, written = self.objects[key]
         headers = {"Last-Modified": formatdate(written, usegmt=True), **ETAG, **self.encryption.get(key, {})}
+        headers |= {"x-amz-storage-class": self.storage_class} if self.storage_class else {}
         if "range" not in request.headers:
             return Reply(200, data, headers)
         first, last = map(int, request.headers["range"].removeprefix("bytes=").split("-"))

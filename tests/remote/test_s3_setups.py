@@ -3,6 +3,7 @@
 import os
 from unittest import mock
 
+from harness import wait_for
 from mock_s3 import ALGORITHM, ETAG, KMS_KEY, NO_RESULT, MockS3, document, s3_error
 from mock_server import Reply, Serve, lose_reply
 from remote_harness import FaultTest
@@ -37,6 +38,21 @@ class Regions(S3Test):
         uri = self.uri(self.table_with(1))
         with mock.patch.object(self.server, "region", "no.region"):
             self.fails("check AWS_REGION", "dump", uri)
+
+
+class StorageClasses(S3Test):
+    def test_the_scrub_reads_a_cheaper_one_only_if_asked(self) -> None:
+        self.table_with(1)
+
+        def count(method: str) -> int:
+            return sum(line.startswith(method) and line.endswith("/bucket_00000") for line in list(self.server.log))
+        for storage_class, asked, reads in ("GLACIER_IR", "false", False), ("GLACIER_IR", "true", True), ("", "false", True):
+            self.stop_daemon()
+            self.server.storage_class, self.server.log = storage_class, []
+            type(self).daemon_options = ("--scrub.interval", "10ms", "--scrub.cold-storage", asked)
+            self.start_daemon()
+            wait_for(lambda: count("HEAD") > 10, "several passes of the scrub")
+            self.assertEqual(count("GET") > 0, reads, (storage_class, asked))
 
 
 class RepliesWithoutResult(S3Test):

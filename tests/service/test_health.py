@@ -92,6 +92,22 @@ class SlowScrub(HealthCase):
         self.assert_found("scrub_behind", "100.0 MB are due, which takes at least 27h07m")
 
 
+class LargeForTheScrub(HealthCase):
+    daemon_options = (*HealthCase.daemon_options, "--scrub.rate", "1KiB", "--scrub.interval", "1d")
+
+    def test_it_says_so_before_anything_is_due_and_the_advice_helps(self):
+        self.sql("CREATE TABLE t (k int) CLUSTERED BY (k) INTO 400 BUCKETS;"
+                 "INSERT INTO t SELECT pos FROM (SELECT posexplode(split(space(4000), ' '))) n")
+        self.stop_daemon()
+        self.start_daemon()  # instead of waiting for the next pass
+        self.assert_found("scrub_behind", "cannot finish within")
+        self.stop_daemon()
+        type(self).daemon_options += ("--scrub.max-rate", "2KiB")
+        self.start_daemon()
+        wait_for(lambda: "Scrub: up to date" in self.get("/"), "the first pass")
+        self.assertEqual(self.findings(), [])
+
+
 class LostStore(HealthCase):
     def lose_store(self):
         self.stop_daemon()

@@ -179,6 +179,8 @@ Config LoadConfig(const CommandLine& line, const Environment& environment) {
       layers[setting.key] = {FromText(flag->second), setting.FlagName(), true};
   }
   Apply(layers, &config);
+  if (layers.contains("scrub.rate") && !layers.contains("scrub.max_rate"))
+    config.settings.scrub.max_rate = config.settings.scrub.rate;
   return config;
 }
 

@@ -112,6 +112,12 @@ void AddCleanerKeys(std::vector<Setting>* table) {
       "How long an aborted write id is remembered at least; must outlast any stalled writer.",
       kSecond,
       3650 * kDay));
+  table->push_back(DurationKey(
+      SKEP_FIELD(cleaner.quiet_interval),
+      "7d",
+      "How often the partitions that nobody writes are listed and compared with the store.",
+      kSecond,
+      3650 * kDay));
   table->push_back(BooleanKey(
       SKEP_FIELD(scrub.enabled),
       "true",
@@ -123,9 +129,19 @@ void AddCleanerKeys(std::vector<Setting>* table) {
                                3650 * kDay));
   table->push_back(SizeKey(SKEP_FIELD(scrub.rate),
                            "16MiB",
-                           "How much is read per second at most.",
+                           "How much is read per second, unless the interval needs more.",
                            int64_t{1} << 10,
                            int64_t{64} << 30));
+  table->push_back(
+      SizeKey(SKEP_FIELD(scrub.max_rate),
+              "256MiB",
+              "Up to which rate the scrub speeds up. If only rate is set, it does not.",
+              int64_t{1} << 10,
+              int64_t{64} << 30));
+  table->push_back(BooleanKey(
+      SKEP_FIELD(scrub.cold_storage),
+      "false",
+      "Also read objects in S3's infrequent-access, intelligent-tiering and archive classes."));
   table->push_back(IntegerKey(SKEP_FIELD(history.succeeded),
                               "3",
                               "Successful compactions kept in the history, per partition.",

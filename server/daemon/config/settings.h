@@ -121,6 +121,7 @@ struct Settings {
     int64_t retry_max = 0;
     std::chrono::milliseconds trash_retention{0};
     std::chrono::milliseconds aborted_retention{0};
+    std::chrono::milliseconds quiet_interval{0};
     bool operator==(const Cleaner&) const = default;
   } cleaner;
   struct Discovery {
@@ -131,6 +132,8 @@ struct Settings {
     bool enabled = false;
     std::chrono::milliseconds interval{0};
     int64_t rate = 0;  // bytes per second
+    int64_t max_rate = 0;
+    bool cold_storage = false;
     bool operator==(const Scrub&) const = default;
   } scrub;
   struct History {

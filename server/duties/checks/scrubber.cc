@@ -46,15 +46,24 @@ void Scrubber::Pass() {
   progress_ = {options_.interval, options_.bytes_per_second};
   due_.clear();
   std::erase_if(retry_at_, [&](const auto& entry) { return entry.second <= began_; });
-  Ask<std::vector<TableId>>(
-      [](state::State& state, state::Now, state::Unit&) {
-        return Transformed(state.files().SweepTargets(), &state::SweepTarget::id);
-      },
-      [this](absl::StatusOr<std::vector<TableId>> tables) {
+  Ask<std::vector<state::SweepTarget>>(
+      [](state::State& state, state::Now, state::Unit&) { return state.files().SweepTargets(); },
+      [this](const absl::StatusOr<std::vector<state::SweepTarget>>& tables) {
         if (!tables.ok()) return Finish(tables.status());
-        tables_ = *std::move(tables);
+        ChooseRate(*tables);
+        tables_ = Transformed(*tables, &state::SweepTarget::id);
         ListNextTable();
       });
+}
+
+void Scrubber::ChooseRate(const std::vector<state::SweepTarget>& tables) {
+  constexpr double kHeadroom = 1.25;  // for downtime, and for new files without a checksum
+  for (const state::SweepTarget& table : tables)
+    progress_.total_bytes += table.bytes + table.files * kOpenCost;
+  const double needed = kHeadroom * static_cast<double>(progress_.total_bytes) /
+                        std::chrono::duration<double>(options_.interval).count();
+  const double allowed = std::min(needed, static_cast<double>(options_.max_bytes_per_second));
+  progress_.bytes_per_second = std::max(options_.bytes_per_second, static_cast<int64_t>(allowed));
 }
 
 void Scrubber::ListNextTable() {
@@ -128,7 +137,7 @@ void Scrubber::Continue() {
   if (now >= paid_until_) {
     const int64_t bytes = verifier_ ? ReadOn() : OpenNextFile();
     const std::chrono::duration<double> cost(static_cast<double>(bytes) /
-                                             static_cast<double>(options_.bytes_per_second));
+                                             static_cast<double>(progress_.bytes_per_second));
     paid_until_ = std::max(paid_until_, now - kLongestWait) +
                   std::chrono::duration_cast<MonoTime::duration>(cost);
   }
@@ -141,6 +150,11 @@ int64_t Scrubber::OpenNextFile() {
   const absl::StatusOr<fs::FileInfo> info = fs_.Stat(file.path);
   if (!info.ok() || !HasRecordedSize(file, *info)) {
     EndFile(info.ok() ? absl::NotFoundError("resized") : info.status());
+    return kOpenCost;
+  }
+  if (info->is_cold && !options_.reads_cold_files && !row.file.damaged) {
+    checks_.push_back({.before = row, .skipped = true});
+    files_.pop_front();
     return kOpenCost;
   }
   version_ = {info->modified, info->changed};

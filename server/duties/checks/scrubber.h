@@ -31,6 +31,8 @@ class Scrubber final : public Duty {
     std::chrono::milliseconds interval{std::chrono::hours(30 * 24)};
     int64_t bytes_per_second = 16 << 20;
     std::function<void(const ScrubProgress&)> on_progress = nullptr;
+    int64_t max_bytes_per_second = 0;  // up to which it speeds up to finish within the interval
+    bool reads_cold_files = false;
   };
 
   // All must outlive the scrubber.
@@ -42,6 +44,7 @@ class Scrubber final : public Duty {
   using FileVersion = std::pair<Timestamp, Timestamp>;  // modified, changed
 
   void Pass() override;
+  void ChooseRate(const std::vector<state::SweepTarget>& tables);
   void ListNextTable();
   void NextPartition();
   // Each call does a little and posts the next.

@@ -85,48 +85,65 @@ Sweeper::Sweeper(
       options_(std::move(options)) {}
 
 void Sweeper::Pass() {
-  Ask<std::vector<state::SweepTarget>>(
-      [](state::State& state, state::Now, state::Unit&) { return state.files().SweepTargets(); },
-      [this](const absl::StatusOr<std::vector<state::SweepTarget>>& targets) {
-        if (!targets.ok()) return Finish(targets.status());
-        std::map<TableId, Visit> before = std::exchange(visits_, {});  // without dropped tables
-        for (const state::SweepTarget& target : *targets) {
-          const Visit& last = visits_[target.id] = std::move(before[target.id]);
-          if (IsDue(target, last))
-            due_.insert(target.suspended_at ? due_.begin() : due_.end(), target);
-        }
-        if (!due_.empty()) links_.emplace(fs_, LocationsOf(*targets));
+  struct News {
+    std::vector<state::SweepTarget> targets;
+    CommitSeq seen;
+    std::map<TableId, std::set<std::string>> used = {};
+  };
+  Ask<News>(
+      [since = seen_](state::State& state, state::Now, state::Unit& unit) {
+        // Later commands of this unit are for the next pass.
+        News news{state.files().SweepTargets(), CommitSeq(unit.seq().value() - 1)};
+        if (since) news.used = state.files().UsedSince(*since);
+        return news;
+      },
+      [this](absl::StatusOr<News> news) {
+        if (!news.ok()) return Finish(news.status());
+        seen_ = news->seen;
+        ChooseVisits(news->targets, std::move(news->used));
         VisitNext();
       });
 }
 
-bool Sweeper::IsDue(const state::SweepTarget& target, const Visit& last) const {
-  const MonoTime now = clock_.MonoNow();
-  if (now < last.not_before) return false;
-  std::chrono::milliseconds period = std::chrono::hours(1);
-  if (options_.trash_retention.count() > 0) period = std::min(period, options_.trash_retention);
-  if (target.retention.trash.count() > 0) period = std::min(period, target.retention.trash);
-  if (target.retention.erasure_step) period = std::min(period, *target.retention.erasure_step / 2);
-  if (options_.clean && target.erased_at != last.erased_until) return true;
-  if (!last.aging.empty()) period = std::min(period, options_.aborted_retention);
-  const auto has_filled = [this](const std::string& dir) {
-    const auto entries = fs_.List(dir);
-    return entries.ok() && !entries->empty();
-  };
-  return target.suspended_at || target.damaged || target.has_unrecorded || !last.problem.empty() ||
-         target.aborted_write_ids != last.aborted_count || now >= last.began + period ||
-         std::ranges::any_of(last.empty_dirs, has_filled);
+void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
+                           std::map<TableId, std::set<std::string>> used) {
+  const SweepPeriods periods{options_.trash_retention,
+                             options_.aborted_retention,
+                             options_.quiet_interval,
+                             options_.clean};
+  std::map<TableId, Visit> before = std::exchange(visits_, {});  // without dropped tables
+  for (const state::SweepTarget& target : targets) {
+    Visit& visit = visits_[target.id] = std::move(before[target.id]);
+    visit.used.merge(used[target.id]);
+    if (target.partition_levels > 0) visit.used.erase("");
+    const auto scope = visit.DueScope(target, periods, clock_.MonoNow(), fs_);
+    if (scope != SweepSchedule::Scope::kNothing)
+      due_.emplace(target.suspended_at ? due_.begin() : due_.end(), target, scope);
+  }
+  if (!due_.empty()) links_.emplace(fs_, LocationsOf(targets));
+}
+
+absl::StatusOr<TableSurvey> Sweeper::Survey(Visit& visit) {
+  const state::SweepTarget& target = current_.target;
+  const auto stop = [this] { return stopping(); };
+  if (current_.lists_all) {
+    visit.listed_all = visit.began;
+    return SurveyTable(fs_, target, stop);
+  }
+  return SurveyPartitions(
+      fs_, target.location, visit.ActivePartitions(clock_.Now() - target.retention.trash), stop);
 }
 
 void Sweeper::VisitNext() {
   if (stopping()) return Finish(absl::OkStatus());
   if (due_.empty()) return UnlistAbortedTxns();
-  current_ = {.target = std::move(due_.front())};
+  current_ = {.target = std::move(due_.front().first),
+              .lists_all = due_.front().second == SweepSchedule::Scope::kAll};
   due_.pop_front();
   const state::SweepTarget& target = current_.target;
   Visit& visit = visits_[target.id];
   visit.began = clock_.MonoNow();
-  current_.survey = SurveyTable(fs_, target, [this] { return stopping(); });
+  current_.survey = Survey(visit);
   // Waiting for a server that is down is no load to make up for.
   const int pause =
       fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
@@ -149,7 +166,9 @@ void Sweeper::VisitNext() {
 }
 
 void Sweeper::Judge(bool in_service) {
-  auto& [target, survey, facts, suspension, damaged, trash] = current_;
+  auto& [target, lists_all, survey, facts, suspension, damaged, trash] = current_;
+  // Only a listing of all partitions can end a suspension.
+  if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
   suspension = JudgeSurvey(fs_, target, survey, facts);
@@ -163,22 +182,30 @@ void Sweeper::Judge(bool in_service) {
   Audit();
 }
 
-// All files are verified hourly. In between, only a partition with trash is, because its trash may
-// hold the last copy of missing rows.
+// All files are verified once per quiet interval, and those of used partitions hourly. In between,
+// only a partition with trash is, because its trash may hold the last copy of missing rows.
 void Sweeper::Audit() {
   const TableId table = current_.target.id;
-  const Visit& visit = visits_[table];
-  const bool all = !visit.verified || visit.began >= *visit.verified + std::chrono::hours(1);
+  Visit& visit = visits_[table];
+  const bool all =
+      current_.lists_all &&
+      (!visit.verified_all || visit.began >= *visit.verified_all + options_.quiet_interval);
   AuditRequest request{.table = table,
                        .mode = all ? AuditMode::kVerify : AuditMode::kRecord,
                        .stop = [this] { return stopping(); }};
+  if (all || visit.began >= visit.verified_used + std::chrono::hours(1)) {
+    request.verify = std::exchange(visit.used, {});
+    visit.verified_used = visit.began;
+  }
   for (const auto& [partition, found] : *current_.survey) {
     if (found.has_trash && options_.clean) request.verify.insert(partition);
   }
   Ask<std::vector<std::string>>(
-      [table](state::State& state, state::Now, state::Unit& unit) {
-        state.files().SuspendTable(table, absl::OkStatus());
-        state.files().BeginRecording(table, unit);
+      [table, lists_all = current_.lists_all](state::State& state, state::Now, state::Unit& unit) {
+        if (lists_all) {
+          state.files().SuspendTable(table, absl::OkStatus());
+          state.files().BeginRecording(table, unit);
+        }
         return state.files().StoredPartitions(table);
       },
       [this,
@@ -186,6 +213,9 @@ void Sweeper::Audit() {
         const AuditMode mode = request.mode;
         if (!partitions.ok()) return FinishAudit(mode, partitions.status());
         request.partitions = *std::move(partitions);
+        std::erase_if(request.partitions, [&](const std::string& name) {
+          return !current_.lists_all && !request.verify.contains(name);
+        });
         AuditFiles(port_, executor_, fs_, std::move(request), [this, mode](auto report) {
           FinishAudit(mode, std::move(report));
         });
@@ -199,21 +229,22 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   Visit& visit = visits_[table];
   visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude
   if (!report.ok()) return Finish(report.status());
-  if (mode == AuditMode::kVerify) visit.verified = visit.began;
+  if (mode == AuditMode::kVerify) visit.verified_all = visit.began;
   struct Findings {
     std::set<std::string> damaged;
     state::TrashLimits trash;
     std::vector<std::string> former_locations = {};
   };
-  const bool erases = TakeErasureStep(visit);
+  const bool erases = current_.lists_all && TakeErasureStep(visit);
   Ask<Findings>(
       [table,
        name = current_.target.name,
        unseen = std::move(report->unseen),
+       lists_all = current_.lists_all,
        erases,
        to_erase = erases ? PartitionsToErase() : std::vector<std::string>()](
           state::State& state, state::Now now, state::Unit& unit) {
-        state.files().FinishRecording(table, unseen, unit);
+        if (lists_all) state.files().FinishRecording(table, unseen, unit);
         for (const std::string& partition : to_erase) {
           const state::EnqueueCompaction command{.table = name,
                                                  .partition = partition,
@@ -292,16 +323,16 @@ void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locati
 }
 
 void Sweeper::Conclude() {
-  const auto& [target, survey, facts, suspension, damaged, trash] = current_;
+  const auto& [target, lists_all, survey, facts, suspension, damaged, trash] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
-  if (survey.ok()) visit.empty_dirs = EmptyDirectories(*survey, facts);
+  if (survey.ok() && lists_all) visit.empty_dirs = EmptyDirectories(*survey, facts);
   if (!suspension.ok()) visit.free_of_aborted_outputs = false;
   absl::Status problem = suspension.ok() ? survey.status() : suspension;
   IdSet expired;
   if (problem.ok() && options_.clean) {
     problem = CleanTable(*survey, facts, visit);
-    expired = TakeExpiredAborts(*survey, facts, visit);
+    if (lists_all) expired = TakeExpiredAborts(*survey, facts, visit);
   }
   if (!problem.ok() && MessageOf(problem) != visit.problem) {
     Log(suspension.ok() ? LogLevel::kWarn : LogLevel::kError,
@@ -309,6 +340,7 @@ void Sweeper::Conclude() {
         {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
   }
   visit.problem = MessageOf(problem);
+  if (!lists_all && suspension.ok()) return VisitNext();
   if (!expired.empty()) return RecordUnlessInHistory(target.id, expired);
   Record(target.id, suspension, {});
 }
@@ -337,20 +369,29 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
       clock_.Now() - Retention::Of(table.properties, options_.trash_retention).trash;
   const Timestamp cutoff =
       std::max(std::min(by_age, current_.trash.needed_after), current_.trash.erased_until);
+  Timestamp oldest;  // of what the current partition has to remove
   const auto is_due = [&](const compact::TrashBatch& batch) {
+    oldest = std::min(oldest, batch.time);
     return batch.time <= cutoff || current_.trash.erased_batches.contains(batch.time);
   };
-  visit.erased_until = current_.trash.erased_until;
   absl::Status first_error;
   bool aborted_output_left = false;
-  // The tasks of a shared write keep their files here for all partitions.
-  if (may_clean && !survey.contains("")) RemoveAbandonedWork(fs_, table.location, facts.txns);
+  if (current_.lists_all) {
+    visit.erased_until = current_.trash.erased_until;
+    visit.leftovers.clear();
+    // The tasks of a shared write keep their files here for all partitions.
+    if (may_clean && !survey.contains("")) RemoveAbandonedWork(fs_, table.location, facts.txns);
+  }
   for (const auto& [partition, found] : survey) {
     const std::string dir = PartitionDirectory(table.location, partition);
     const bool may_remove = may_clean && !current_.damaged.contains(partition);
     absl::Status removed;
+    const bool has_aborted =
+        !acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty();
+    const bool comes_back = has_aborted || found.has_temporary || (found.has_trash && !may_remove);
+    oldest = comes_back ? Timestamp() : Timestamp::max();
     if (may_remove) {
-      if (!acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty()) {
+      if (has_aborted) {
         removed = RemoveAborted(dir, table.kind, scope);
         first_error.Update(removed);
       }
@@ -360,10 +401,12 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
             compact::ExpireUnneededTrash(fs_, dir, scope.write_ids, scope.visibility, is_due));
       }
     }
+    visit.leftovers.erase(partition);
+    if (oldest != Timestamp::max()) visit.leftovers.emplace(partition, oldest);
     if (!may_remove || !removed.ok())
       aborted_output_left |= HasAbortedOutput(found.listing, table, facts.txns);
   }
-  visit.free_of_aborted_outputs |= !aborted_output_left;
+  visit.free_of_aborted_outputs |= current_.lists_all && !aborted_output_left;
   return first_error;
 }
 

@@ -7,8 +7,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "server/duties/checks/file_audit.h"
+#include "server/duties/checks/sweep_schedule.h"
 #include "server/duties/checks/table_survey.h"
 #include "server/duties/duty.h"
 #include "server/state/history/history.h"
@@ -17,11 +19,9 @@
 
 namespace skep::duties {
 
-// Table upkeep that needs no compaction. Each visit lists a whole table, suspends or resumes it
+// Table upkeep that needs no compaction. Each visit lists a table, suspends or resumes it
 // (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires history
-// and trash, and forgets aborted write ids. A table is visited at the start, after new aborts and
-// commits that listed no files, while it is suspended or damaged, when an empty directory fills,
-// and at least hourly.
+// and trash, and forgets aborted write ids. See sweep_schedule.h for when.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Sweeper final : public Duty {
@@ -32,6 +32,7 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds trash_retention{0};  // zero: no trash
     // How long the writer of an aborted transaction may go on creating files.
     std::chrono::milliseconds aborted_retention = std::chrono::hours(24);
+    std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
   };
@@ -41,23 +42,15 @@ class Sweeper final : public Duty {
 
  private:
   // What the last visit to a table found.
-  struct Visit {
-    MonoTime began{};
-    MonoTime not_before{};  // keeps a large table from being listed back to back
-    int64_t aborted_count = -1;
-    std::optional<MonoTime> verified;  // when all its files were last verified
+  struct Visit : SweepSchedule {
     bool free_of_aborted_outputs = false;
-    std::vector<std::string> empty_dirs;  // each may be a mount point that is not mounted yet
-    IdSet aging;                          // write ids that were already aborted at `aging_since`
-    MonoTime aging_since{};
-    std::string problem;                // last one logged
-    Timestamp erased_until{};           // the last erasure for which the trash was emptied
     std::optional<MonoTime> compacted;  // for skep.erase.within
   };
 
   // The visit under way.
   struct Current {
     state::SweepTarget target;
+    bool lists_all = true;
     absl::StatusOr<TableSurvey> survey = TableSurvey();
     TableFacts facts;
     absl::Status suspension;
@@ -66,7 +59,9 @@ class Sweeper final : public Duty {
   };
 
   void Pass() override;
-  bool IsDue(const state::SweepTarget& target, const Visit& last) const;
+  void ChooseVisits(const std::vector<state::SweepTarget>& targets,
+                    std::map<TableId, std::set<std::string>> used);
+  absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
   void Judge(bool in_service);
   void Audit();
@@ -89,8 +84,9 @@ class Sweeper final : public Duty {
   const Options options_;
 
   std::map<TableId, Visit> visits_;
+  std::optional<CommitSeq> seen_;           // the visits know of all use up to this
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
-  std::deque<state::SweepTarget> due_;      // in the running pass
+  std::deque<std::pair<state::SweepTarget, SweepSchedule::Scope>> due_;  // in the running pass
   Current current_;
   bool resumed_ = false;  // a table, in the running pass
 };

@@ -141,6 +141,22 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
   return survey;
 }
 
+absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
+                                             const std::string& location,
+                                             const std::set<std::string>& partitions,
+                                             const std::function<bool()>& stop) {
+  TableSurvey survey;
+  for (const std::string& partition : partitions) {
+    if (stop()) return absl::CancelledError("the survey was interrupted");
+    SKEP_ASSIGN_OR_RETURN(const auto entries,
+                          partition.empty()
+                              ? fs.List(location)
+                              : fs::ListOrEmpty(fs, PartitionDirectory(location, partition)));
+    survey[partition] = SurveyDirectory(entries);
+  }
+  return survey;
+}
+
 acid::Listing AllDirectories(const TableSurvey& survey) {
   acid::Listing all;
   for (const auto& [partition, found] : survey)

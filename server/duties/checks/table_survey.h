@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,12 @@ using TableSurvey = std::map<std::string, SurveyedDirectory>;
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop);
+
+// The same for some partitions. One without a directory counts as empty.
+absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
+                                             const std::string& location,
+                                             const std::set<std::string>& partitions,
+                                             const std::function<bool()>& stop);
 
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);

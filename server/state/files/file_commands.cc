@@ -90,6 +90,12 @@ bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
       known->checksum != row.file.checksum) {
     return false;
   }
+  if (check.skipped) {
+    row.file = *known;
+    row.file.checked_at = now.wall;
+    s.files.Put(row, unit);
+    return true;
+  }
   if (!check.checksum) {
     s.SetDamagedFile(std::move(row), now, unit);
     return true;

@@ -139,6 +139,7 @@ void FileRecords::Erase(TableId table,
   const auto files = partitions.find(partition);
   if (files == partitions.end() || !files->second.contains(path)) return;
   tables_[table].totals.Add(path, files->second.at(path).size, -1);
+  erasures_.Record(table, partition, unit.seq());
   files->second.erase(path);
   unit.Add(EraseFile{table, partition, path});
   if (files->second.empty()) partitions.erase(files);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/state/compaction/changes.h"
 #include "server/state/files/files.h"
 #include "server/state/state.h"
 #include "server/state/trash/space_commands.h"
@@ -44,7 +45,12 @@ class FileRecords {
   void Erase(TableId table, const std::string& partition, const std::string& path, Unit& unit);
   void ErasePartition(TableId table, const std::string& partition, Unit& unit);
   // Has no effects, because EraseTable covers these rows.
-  void ForgetTable(TableId table) { tables_.erase(table); }
+  void ForgetTable(TableId table) {
+    tables_.erase(table);
+    erasures_.DropTable(table);
+  }
+  // When each partition last lost an entry through Erase.
+  const ChangeLog& erasures() const { return erasures_; }
 
   // The files of these write ids must be looked for. An empty partition stands for all.
   void AddUnrecorded(const UnrecordedRow& range, Unit& unit);
@@ -68,6 +74,7 @@ class FileRecords {
   };
 
   std::map<TableId, Table> tables_;
+  ChangeLog erasures_;
 };
 
 }  // namespace skep::state

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,9 +26,10 @@ struct RecordUpdate {
 
 // What reading a recorded file whole has shown.
 struct FileCheck {
-  FileRow before;                    // the entry that it was compared with
-  std::optional<uint32_t> checksum;  // unset: it is damaged
-  bool accepted = false;             // an operator vouches for contents that differ
+  FileRow before;                         // the entry that it was compared with
+  std::optional<uint32_t> checksum = {};  // unset: it is damaged
+  bool accepted = false;                  // an operator vouches for contents that differ
+  bool skipped = false;                   // it was not read, and only waits for another interval
 };
 
 // A partition with files that the scrub should read.
@@ -57,6 +59,8 @@ struct SweepTarget {
   bool damaged = false;
   Retention retention = {};
   Timestamp erased_at{};
+  int64_t files = 0;  // in the record
+  int64_t bytes = 0;
 };
 
 // The record of each table's files, and what comparing it with the directories has found. A part of
@@ -89,6 +93,8 @@ class Files {
 
   // -- sweeping
   std::vector<SweepTarget> SweepTargets() const;
+  // The partitions that were written or cleaned after `since`, and possibly more.
+  std::map<TableId, std::set<std::string>> UsedSince(CommitSeq since) const;
   // Snapshots, write ids, compaction and cleaning of the table fail with `why` until this is called
   // with OK. Not stored: the table's directories are checked again at every start.
   void SuspendTable(TableId table, const absl::Status& why);

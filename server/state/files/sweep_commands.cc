@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -23,12 +24,23 @@ std::vector<SweepTarget> Files::SweepTargets() const {
                        .has_unrecorded = !table.files_recorded || s.files.HasNewUnrecorded(id),
                        .damaged = !s.CheckNotDamaged(id).ok(),
                        .retention = s.RetentionOf(table),
-                       .erased_at = s.history.ErasedAt(id)});
+                       .erased_at = s.history.ErasedAt(id),
+                       .files = s.files.TotalsOf(id).files,
+                       .bytes = s.files.TotalsOf(id).bytes});
     if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
       targets.back().suspended_at = it->second.highest_txn;
     }
   }
   return targets;
+}
+
+std::map<TableId, std::set<std::string>> Files::UsedSince(CommitSeq since) const {
+  std::map<TableId, std::set<std::string>> used;
+  for (const auto& [table, partition] : Catalog(*impl_).ChangedSince(since))
+    used[table].insert(partition);
+  for (const auto& [table, partition] : impl_->files.erasures().Since(since))
+    used[table].insert(partition);
+  return used;
 }
 
 void Files::SuspendTable(TableId table, const absl::Status& why) {

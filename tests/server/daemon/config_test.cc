@@ -43,6 +43,13 @@ class ConfigTest : public ::testing::Test {
   Environment environment_;
 };
 
+TEST_F(ConfigTest, ARateOfTheScrubThatIsSetIsAlsoItsLimit) {
+  Write("skepd.toml", "");
+  EXPECT_EQ(Load().settings.scrub.max_rate, 256 << 20);
+  EXPECT_EQ(Load({"--scrub.rate=16MiB"}).settings.scrub.max_rate, 16 << 20);
+  EXPECT_EQ(Load({"--scrub.rate=1MiB", "--scrub.max-rate=2MiB"}).settings.scrub.max_rate, 2 << 20);
+}
+
 TEST_F(ConfigTest, EachLayerWinsOverThoseBelowIt) {
   struct Case {
     const char* name;

@@ -39,9 +39,10 @@ class ScrubberTest : public ::testing::Test {
   }
 
   // One life of the daemon, which reads a megabyte per second.
-  void Scrub(milliseconds life, milliseconds interval = hours(1)) {
+  void Scrub(milliseconds life, milliseconds interval = hours(1), int64_t max_rate = 0) {
     world_.port.Restart();
-    Scrubber scrubber({interval, kMiB}, world_.port, world_.executor, world_.clock, world_.fs);
+    Scrubber scrubber(
+        {interval, kMiB, nullptr, max_rate}, world_.port, world_.executor, world_.clock, world_.fs);
     scrubber.Start();
     world_.executor.Advance(life);
     bool stopped = false;
@@ -59,6 +60,15 @@ TEST_F(ScrubberTest, KeepsToItsRateAndStopsInTheMiddleOfAFile) {
   EXPECT_EQ(Stored("a").known_checksum(), std::nullopt);
   Scrub(seconds(9));
   EXPECT_EQ(Stored("a").known_checksum(), Crc32c(std::string(8 * kMiB, 'x')));
+}
+
+TEST_F(ScrubberTest, SpeedsUpOnlyAsFarAsItMustAndMay) {
+  AddTable("a", 8 * kMiB);
+  Scrub(seconds(2), seconds(4), 100 * kMiB);
+  Scrub(seconds(2), seconds(1), 2 * kMiB);
+  EXPECT_EQ(Stored("a").known_checksum(), std::nullopt);
+  Scrub(seconds(4), seconds(4), 100 * kMiB);
+  EXPECT_TRUE(Stored("a").known_checksum());
 }
 
 TEST_F(ScrubberTest, ReadsAFileOncePerInterval) {

@@ -2,11 +2,13 @@
 
 #include <chrono>
 #include <filesystem>
+#include <random>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "server/duties/checks/table_checker.h"
+#include "storage/fs/forwarding_file_system.h"
 #include "tests/server/duties/duty_world.h"
 #include "tests/testing/status_matchers.h"
 
@@ -228,6 +230,91 @@ TEST_F(SweeperTest, ChecksWhatNobodyAsksFor) {
   EXPECT_TRUE(absl::IsUnavailable(TryToWrite("t")));
   SweepFor(minutes(0));
   EXPECT_THAT(TryToWrite("t"), IsOk());
+}
+
+class RequestCounter final : public fs::ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  int requests = 0;
+
+ private:
+  absl::StatusOr<Route> RouteOf(const std::string& path) override {
+    requests += path.find("/k=") != std::string::npos ? 1 : 0;
+    return ForwardingFileSystem::RouteOf(path);
+  }
+};
+
+// One sweeper runs throughout.
+class QuietSweepTest : public SweeperTest {
+ protected:
+  void SetUp() override {
+    world_.CreateTable("p", "k int");
+    for (const char* partition : {"k=0", "k=1", "k=2"}) world_.InsertOne("p", partition);
+    sweeper_.Start();
+    world_.executor.Advance(hours(2));
+  }
+  void TearDown() override { world_.Stop(sweeper_); }
+
+  int RequestsIn(hours time) {
+    counter_.requests = 0;
+    world_.executor.Advance(time);
+    return counter_.requests;
+  }
+  std::set<std::string> Damaged() {
+    return world_.port.state().files().DamagedPartitions(world_.Table("p").id);
+  }
+  void LoseFirstDelta(const std::string& partition) {
+    std::filesystem::remove_all(world_.Dir("p", partition) + "/" +
+                                world_.Names("p", partition).front());
+  }
+
+  RequestCounter counter_{world_.fs};
+  Sweeper sweeper_{{.interval = minutes(10), .trash_retention = hours(24)},
+                   world_.port,
+                   world_.executor,
+                   world_.clock,
+                   counter_};
+};
+
+TEST_F(QuietSweepTest, ListsAQuietPartitionOncePerInterval) {
+  LoseFirstDelta("k=1");
+  EXPECT_EQ(RequestsIn(hours(7 * 24 - 3)), 0);
+  EXPECT_GT(RequestsIn(hours(2)), 0);
+  EXPECT_THAT(Damaged(), ElementsAre("k=1"));
+}
+
+TEST_F(QuietSweepTest, VerifiesAWrittenPartitionWithinAnHour) {
+  world_.InsertOne("p", "k=2");
+  world_.executor.Advance(minutes(15));
+  LoseFirstDelta("k=1");
+  LoseFirstDelta("k=2");
+  world_.executor.Advance(hours(1));
+  EXPECT_THAT(Damaged(), ElementsAre("k=2"));
+}
+
+TEST_F(QuietSweepTest, LeavesNothingBehindInAnyOrderAndFallsQuiet) {
+  std::mt19937 chance(1);
+  for (int round = 0; round < 12; ++round) {
+    for (int step = 0; step < 3; ++step) {
+      const std::string partition = "k=" + std::to_string(chance() % 3);
+      if (chance() % 6 == 0) AbortOneWrite("p", partition);
+      world_.InsertOne("p", partition);
+      world_.executor.Advance(minutes(chance() % 300));
+      world_.Enqueue("p", partition, CompactionType::kMajor);
+      world_.WorkOnce();
+      world_.executor.Advance(minutes(chance() % 300));
+      Cleaner cleaner({.use_trash = true}, world_.port, world_.executor, world_.clock, world_.fs);
+      world_.RunOnce(cleaner);
+      ASSERT_THAT(world_.Names("p", partition), ::testing::Contains(".skep-trash"));
+    }
+    world_.executor.Advance(hours(26));
+    for (const char* partition : {"k=0", "k=1", "k=2"})
+      ASSERT_THAT(world_.Names("p", partition), SizeIs(1)) << round;
+  }
+  world_.executor.Advance(hours(50));
+  EXPECT_TRUE(ViewOf("p").write_ids.ids.aborted.empty());
+  EXPECT_EQ(std::min(RequestsIn(hours(48)), RequestsIn(hours(48))),
+            0);  // one may have the weekly check
 }
 
 }  // namespace
