@@ -107,7 +107,7 @@ absl::StatusOr<std::vector<TableName>> Cutover::LiftFences() {
     SKEP_RETURN_IF_ERROR(source.status());
     if (OwnerOfFence(*source) != owner) continue;
     SKEP_RETURN_IF_ERROR(txn->core()->CheckLease());
-    if (!options.dry_run) SKEP_RETURN_IF_ERROR(SetFence(metastore, name, ""));
+    if (!options.dry_run) SKEP_RETURN_IF_ERROR(SetFence(metastore, table, ""));
     lifted.push_back(name);
   }
   txn->Commit().IgnoreError();  // it has held only the lock

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "client/session/session_impl.h"
+#include "proto/hive/constraint_conversion.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/file_ownership.h"
@@ -16,6 +17,7 @@ namespace {
 // These parameters are stored in Hive, so their meaning must not change.
 constexpr char kFenceOwner[] = "skep.fence";
 constexpr char kFenceWriteId[] = "skep.fence.write.id";
+constexpr char kFenceTableId[] = "skep.fence.table.id";
 constexpr char kFencedPrefix[] = "skep.fenced.";  // and a name: its value before the fence
 constexpr char kFencedType[] = "skep.fenced.tableType";
 constexpr char kFencedOutput[] = "skep.fenced.outputFormat";
@@ -53,12 +55,19 @@ void SetViewText(hive::Table& table, const std::string& text) {
 
 void RemoveFence(hive::Table& table) {
   table.parameters.erase(kFenceWriteId);
+  table.parameters.erase(kFenceTableId);
   if (table.parameters.erase(kFenceOwner) == 0 || !table.parameters.contains(kFencedType)) return;
   table.tableType = TakeParameter(table, kFencedType);
   SetViewText(table, "");
   table.sd.outputFormat = TakeParameter(table, kFencedOutput);
   for (const auto& [key, value] : kFenceParameters)
     PutParameter(table, key, TakeParameter(table, std::string(kFencedPrefix) + key));
+}
+
+hive::Table WithFenceOf(hive::Table table, const std::string& owner, TableId id) {
+  table = WithFence(std::move(table), owner);
+  if (!owner.empty()) table.parameters[kFenceTableId] = id.ToString();
+  return table;
 }
 
 absl::Status StoreFence(hive::MetastoreClient& metastore, const hive::Table& table) {
@@ -78,6 +87,10 @@ std::string OwnerOfFence(const hive::Table& table) {
 
 std::optional<int64_t> WriteIdOfFence(const hive::Table& table) {
   return ParseInt64(PropertyIgnoreCase(table.parameters, kFenceWriteId));
+}
+
+TableId TableOfFence(const hive::Table& table) {
+  return TableId(ParseInt64(PropertyIgnoreCase(table.parameters, kFenceTableId)).value_or(0));
 }
 
 hive::Table WithFence(hive::Table table, const std::string& owner) {
@@ -100,20 +113,21 @@ hive::Table WithFence(hive::Table table, const std::string& owner) {
 }
 
 absl::Status SetFence(hive::MetastoreClient& metastore,
-                      const TableName& name,
+                      const TableRow& own,
                       const std::string& owner,
                       std::optional<int64_t> write_id) {
-  SKEP_ASSIGN_OR_RETURN(hive::Table table, metastore.GetTable(name));
-  table = WithFence(std::move(table), owner);
+  SKEP_ASSIGN_OR_RETURN(hive::Table table, metastore.GetTable(own.name));
+  table = WithFenceOf(std::move(table), owner, own.id);
   if (write_id) table.parameters[kFenceWriteId] = std::to_string(*write_id);
   return StoreFence(metastore, table);
 }
 
 absl::Status CreateFenced(hive::MetastoreClient& metastore,
                           const hive::Table& table,
-                          const hive::SQLAllTableConstraints& constraints,
+                          const TableRow& own,
                           const std::string& owner) {
-  hive::Table fenced = WithFence(table, owner);
+  const hive::SQLAllTableConstraints constraints = hive::ConstraintsOf(own);
+  hive::Table fenced = WithFenceOf(table, owner, own.id);
   if (!IsTrue(table.parameters, "transactional")) return metastore.CreateTable(fenced, constraints);
   // The metastore checks these two when it creates a transactional table.
   fenced.parameters.erase("EXTERNAL");
@@ -121,9 +135,9 @@ absl::Status CreateFenced(hive::MetastoreClient& metastore,
   // Until it is external, a drop would delete its directory.
   fenced.sd.location += "/.skep-no-directory";
   SKEP_RETURN_IF_ERROR(metastore.CreateTable(fenced, constraints));
-  SKEP_ASSIGN_OR_RETURN(fenced, metastore.GetTable({table.dbName, table.tableName}));
+  SKEP_ASSIGN_OR_RETURN(fenced, metastore.GetTable(own.name));
   fenced.sd.location = table.sd.location;
-  return StoreFence(metastore, WithFence(std::move(fenced), owner));
+  return StoreFence(metastore, WithFenceOf(std::move(fenced), owner, own.id));
 }
 
 }  // namespace skep::client

@@ -21,18 +21,20 @@ absl::StatusOr<std::string> FenceNameOf(Session& session);
 std::string OwnerOfFence(const hive::Table& table);
 // Hive's last write id before a promotion. A later one belongs to a write that slipped past.
 std::optional<int64_t> WriteIdOfFence(const hive::Table& table);
+// Skep's table, which may have another name by now.
+TableId TableOfFence(const hive::Table& table);
 
 // With an empty `owner`, the table as it was before its fence.
 hive::Table WithFence(hive::Table table, const std::string& owner);
 absl::Status SetFence(hive::MetastoreClient& metastore,
-                      const TableName& name,
+                      const TableRow& own,
                       const std::string& owner,
                       std::optional<int64_t> write_id = std::nullopt);
 
 // No reader or writer of Hive's can use it in between.
 absl::Status CreateFenced(hive::MetastoreClient& metastore,
                           const hive::Table& table,
-                          const hive::SQLAllTableConstraints& constraints,
+                          const TableRow& own,
                           const std::string& owner);
 
 }  // namespace skep::client

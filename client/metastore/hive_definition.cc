@@ -1,5 +1,6 @@
 #include "client/metastore/hive_definition.h"
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -10,7 +11,6 @@
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
 #include "proto/hive/attachments.h"
-#include "proto/hive/constraint_conversion.h"
 #include "proto/hive/partition_codec.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -28,10 +28,27 @@ class HiveDefinition {
   HiveDefinition(Cutover& cutover, const TableRow& table, const std::string& owner)
       : c_(cutover), table_{table}, name_(table.name), owner_(owner) {}
 
+  // `fence` is null if Hive has none for this table.
+  absl::Status Prepare(const hive::Table* fence) {
+    SKEP_ASSIGN_OR_RETURN(const auto saved, GetAttachedValues(c_.session, name_, kFormerGrantsKey));
+    if (!saved.empty()) {
+      SKEP_RETURN_IF_ERROR(hive::DecodeInto(saved.front(), grants_));
+    } else if (fence != nullptr) {
+      SKEP_ASSIGN_OR_RETURN(grants_.privileges,
+                            c_.metastore.GetGrants({fence->dbName, fence->tableName}));
+    } else {
+      c_.warn(name_.ToString() + " is new to Hive, so it has no grants there");
+    }
+    SKEP_RETURN_IF_ERROR(SetAttachment(c_.session, name_, kFormerGrantsKey, hive::Encode(grants_)));
+    // One under the present name stays until it is replaced.
+    return fence == nullptr || TableName{fence->dbName, fence->tableName} == name_
+               ? absl::OkStatus()
+               : Drop(*fence);
+  }
+
   absl::Status Store() {
     SKEP_ASSIGN_OR_RETURN(auto fields, GetAttachments(c_.session, name_, hive::kFieldsKey));
     SKEP_RETURN_IF_ERROR(hive::DecodeInto(fields[hive::kFieldsKey], table_.fields));
-    SKEP_RETURN_IF_ERROR(BeginOrResume());
     // Hive 4 may have kept the write ids of a dropped table of this name. They go with the first
     // attempt's definition.
     for (int attempt = 0; attempt < 2; ++attempt) {
@@ -45,40 +62,17 @@ class HiveDefinition {
   }
 
  private:
-  std::string AsidePrefix() const {
-    return fmt::format("skep_replaced_{}_", table_.row.id.value());
-  }
-
-  absl::Status BeginOrResume() {
-    SKEP_ASSIGN_OR_RETURN(const auto saved, GetAttachedValues(c_.session, name_, kFormerGrantsKey));
-    if (saved.empty()) {
-      SKEP_ASSIGN_OR_RETURN(grants_.privileges, c_.metastore.GetGrants(name_));
-      return SetAttachment(c_.session, name_, kFormerGrantsKey, hive::Encode(grants_));
-    }
-    SKEP_ASSIGN_OR_RETURN(const auto names, c_.metastore.ListTables(name_.database));
-    for (const TableName& name : names) {
-      if (!name.table.starts_with(AsidePrefix())) continue;
-      SKEP_ASSIGN_OR_RETURN(const hive::Table aside, c_.metastore.GetTable(name));
-      if (OwnerOfFence(aside) == owner_)
-        SKEP_RETURN_IF_ERROR(c_.metastore.DropTableKeepingFiles(name));
-    }
-    return hive::DecodeInto(saved.front(), grants_);
-  }
-
   // Hive 4 keeps the write ids of a table that is dropped without its files, but a rename takes
   // them along. The fence keeps the directory from moving.
-  absl::Status Drop(hive::Table former) {
-    if (!IsTrue(former.parameters, "transactional"))
-      return c_.metastore.DropTableKeepingFiles(name_);
-    const TableName aside{
-        name_.database,
-        AsidePrefix() + std::to_string(c_.session.impl().clock().Now().time_since_epoch().count())};
-    SKEP_RETURN_IF_ERROR(c_.metastore.RenameTable(former, aside.table));
-    absl::Status dropped = c_.metastore.DropTableKeepingFiles(aside);
-    former.tableName = aside.table;
-    // If this fails too, the next attempt drops it.
-    if (!dropped.ok()) c_.metastore.RenameTable(former, name_.table).IgnoreError();
-    return dropped;
+  absl::Status Drop(const hive::Table& former) {
+    TableName name{former.dbName, former.tableName};
+    if (IsTrue(former.parameters, "transactional")) {
+      name.table = fmt::format("skep_replaced_{}_{}",
+                               table_.row.id.value(),
+                               c_.session.impl().clock().Now().time_since_epoch().count());
+      SKEP_RETURN_IF_ERROR(c_.metastore.RenameTable(former, name.table));
+    }
+    return c_.metastore.DropTableKeepingFiles(name);
   }
 
   absl::Status Replace() {
@@ -94,9 +88,8 @@ class HiveDefinition {
     hive::MarkStatisticsAsEstimates(table.parameters);
     if (table.parameters.erase(hive::kImportedManagedProperty) > 0 && WasTranslated(table_.row))
       hive::ShowAsManaged(table);
-    SKEP_RETURN_IF_ERROR(
-        CreateFenced(c_.metastore, table, hive::ConstraintsOf(table_.row), owner_));
-    // It may have been renamed since they were saved.
+    SKEP_RETURN_IF_ERROR(CreateFenced(c_.metastore, table, table_.row, owner_));
+    // The table may have been renamed.
     for (hive::HiveObjectPrivilege& grant : grants_.privileges) {
       grant.hiveObject.dbName = name_.database;
       grant.hiveObject.objectName = name_.table;
@@ -147,10 +140,39 @@ class HiveDefinition {
   hive::PrivilegeBag grants_;
 };
 
+absl::StatusOr<std::map<TableId, hive::Table>> FindFences(Cutover& cutover,
+                                                          const std::string& owner) {
+  std::map<TableId, hive::Table> fences;
+  for (const std::string& database : cutover.options.tables.Databases()) {
+    SKEP_ASSIGN_OR_RETURN(const auto names, cutover.metastore.ListTables(database));
+    SKEP_ASSIGN_OR_RETURN(const auto tables, cutover.metastore.GetTables(names));
+    for (const hive::Table& table : tables) {
+      if (OwnerOfFence(table) == owner) fences.emplace(TableOfFence(table), table);
+    }
+  }
+  return fences;
+}
+
 }  // namespace
 
-absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner) {
-  return Annotate(HiveDefinition(cutover, table, owner).Store(), table.name.ToString());
+absl::Status DefineInHive(Cutover& cutover,
+                          Transaction& txn,
+                          const std::vector<TableInfo>& tables,
+                          const std::string& owner) {
+  SKEP_ASSIGN_OR_RETURN(const auto fences, FindFences(cutover, owner));
+  // All grants are saved first, because one table may have taken another's name.
+  std::vector<HiveDefinition> definitions;
+  for (const TableInfo& table : tables) {
+    SKEP_RETURN_IF_ERROR(txn.core()->CheckLease());
+    const hive::Table* const fence = fences.contains(table.id) ? &fences.at(table.id) : nullptr;
+    SKEP_RETURN_IF_ERROR(Annotate(definitions.emplace_back(cutover, table, owner).Prepare(fence),
+                                  table.name.ToString()));
+  }
+  for (size_t i = 0; i < tables.size(); ++i) {
+    SKEP_RETURN_IF_ERROR(txn.core()->CheckLease());
+    SKEP_RETURN_IF_ERROR(Annotate(definitions[i].Store(), tables[i].name.ToString()));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> IsHalfDefinedInHive(Session& session, const TableName& table) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 
@@ -8,10 +9,13 @@
 
 namespace skep::client {
 
-// Defines the table in Hive behind a fence, with its partitions and constraints except for foreign
-// keys. All its write ids count as committed there. A definition of that name is replaced, and
-// passes on its grants. No file is changed.
-absl::Status DefineInHive(Cutover& cutover, const TableRow& table, const std::string& owner);
+// Defines the tables in Hive behind fences, with their partitions and constraints except for
+// foreign keys. All their write ids count as committed there. A table gets the grants of its former
+// fence, which is dropped, as is any other fence under its name. No file is changed.
+absl::Status DefineInHive(Cutover& cutover,
+                          Transaction& txn,
+                          const std::vector<TableInfo>& tables,
+                          const std::string& owner);
 // Whether the last DefineInHive was interrupted. The next one loses nothing by that.
 absl::StatusOr<bool> IsHalfDefinedInHive(Session& session, const TableName& table);
 

@@ -142,8 +142,10 @@ class HiveFailback {
   // Hive could write these until now. After an error it can again.
   absl::Status FenceImported() {
     const auto fence_and_check = [&]() -> absl::Status {
-      for (const TableName& name : unfenced_)
-        SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_));
+      for (const TableInfo& table : tables_) {
+        if (unfenced_.contains(table.name))
+          SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, table, owner_));
+      }
       HiveSnapshot hive(c_.metastore, c_.options.poll);
       SKEP_RETURN_IF_ERROR(hive.Take({{unfenced_.begin(), unfenced_.end()}}));
       for (const TableName& name : unfenced_) {
@@ -155,7 +157,8 @@ class HiveFailback {
     };
     absl::Status status = unfenced_.empty() ? absl::OkStatus() : fence_and_check();
     if (status.ok()) return status;
-    for (const TableName& name : unfenced_) SetFence(c_.metastore, name, "").IgnoreError();
+    for (const TableName& name : unfenced_)
+      SetFence(c_.metastore, {.name = name}, "").IgnoreError();
     return status;
   }
 
@@ -202,10 +205,7 @@ class HiveFailback {
           c_.metastore.CreateDatabase(hive::FromCatalog(hive::CatalogDatabase{{.name = name}})));
     }
     SKEP_RETURN_IF_ERROR(FenceImported());
-    for (const TableInfo& table : tables_) {
-      SKEP_RETURN_IF_ERROR(txn.core()->CheckLease());
-      SKEP_RETURN_IF_ERROR(DefineInHive(c_, table, owner_));
-    }
+    SKEP_RETURN_IF_ERROR(DefineInHive(c_, txn, tables_, owner_));
     for (const TableInfo& table : tables_) {
       // Nothing enforces them, and Hive may lack their parents.
       const absl::Status added =

@@ -148,7 +148,8 @@ class HivePromotion {
     SKEP_RETURN_IF_ERROR(ReplicaCommitter(c_.session, *probe).Probe());
     for (const auto& [name, write_id] : last_write_ids_) {
       // LiftFences goes by the replicas.
-      if (own_.contains(name)) SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, name, owner_, write_id));
+      if (own_.contains(name))
+        SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, own_.at(name), owner_, write_id));
     }
     SKEP_RETURN_IF_ERROR(probe->Commit());
     return Commit();
@@ -183,6 +184,7 @@ class HivePromotion {
     HiveSnapshot hive(c_.metastore, c_.options.poll);
     SKEP_RETURN_IF_ERROR(hive.Take(c_.options.tables));
     absl::Status status;
+    std::vector<TableInfo> to_drop;
     for (const auto& [name, table] : hive.tables()) {
       const ValidIds& ids = table.write_ids.ids;
       const auto own = own_.find(name);
@@ -192,28 +194,34 @@ class HivePromotion {
       const absl::Status forgotten = c_.metastore.ForgetAbortedWrites(name, ids.high);
       // That call fails in Hive 4.0 on PostgreSQL. A drop has the same effect, but loses what Skep
       // has not imported.
-      const bool drops = !forgotten.ok() && !not_imported.contains(name.ToString());
-      status.Update(drops ? Redefine(own->second) : forgotten);
+      if (not_imported.contains(name.ToString())) {
+        status.Update(forgotten);
+      } else if (!forgotten.ok()) {
+        to_drop.push_back(own->second);
+      }
     }
-    status.Update(txn->Commit());
+    status.Update(RedefineAndCommit(*txn, to_drop));
     return status;
   }
 
-  absl::Status Redefine(const TableRow& table) {
-    SKEP_RETURN_IF_ERROR(DefineInHive(c_, table, owner_));
-    return SetFence(c_.metastore, table.name, owner_, table.next_write_id.value() - 1);
+  absl::Status RedefineAndCommit(Transaction& txn, const std::vector<TableInfo>& tables) {
+    if (!tables.empty()) SKEP_RETURN_IF_ERROR(DefineInHive(c_, txn, tables, owner_));
+    for (const TableInfo& table : tables)
+      SKEP_RETURN_IF_ERROR(SetFence(c_.metastore, table, owner_, table.next_write_id.value() - 1));
+    return txn.Commit();
   }
 
   // An interrupted command may have left a promoted table without its fence.
   absl::Status RestoreFences() {
     SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
     SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
+    std::vector<TableInfo> unfinished;
     for (const auto& [name, table] : own_) {
       if (IsReplica(table)) continue;
       SKEP_ASSIGN_OR_RETURN(const bool is_half, IsHalfDefinedInHive(c_.session, name));
-      if (is_half) SKEP_RETURN_IF_ERROR(Redefine(table));
+      if (is_half) unfinished.push_back(table);
     }
-    return txn->Commit();
+    return RedefineAndCommit(*txn, unfinished);
   }
 
   // The import brings what replicas lack: constraints, statistics and functions.

@@ -87,6 +87,19 @@ class Cutover(CutoverTest):
         self.assertEqual(self.sql("SELECT * FROM t, v, x").split()[1:], ["9,z,,b,9,1,a"])
         self.fails("NOT NULL", "sql", f"INSERT INTO {self.db}.fresh VALUES (NULL, 'a')")
 
+    def test_grants_follow_the_table_and_not_its_name(self):
+        def granted():
+            return {name: len(self.hms.list_privileges(hive.HiveObjectRef(self.db, name, objectType=3))) for name in self.hms.get_all_tables(self.db)}
+        directory = self.filled()
+        self.grant()
+        for changes, grants in [("ALTER TABLE t RENAME TO u; CREATE TABLE t (k int)", {"t": 0, "u": 1}), ("ALTER TABLE u RENAME TO a", {"a": 1, "t": 0}),
+                                ("ALTER TABLE a RENAME TO u; ALTER TABLE t RENAME TO a; ALTER TABLE u RENAME TO t", {"a": 0, "t": 1})]:
+            self.ctl(*self.move("promote"))
+            self.sql(changes)
+            self.ctl(*self.move("failback"))
+            self.assertEqual(granted(), grants)
+        self.assert_dump(directory, ROWS)
+
     def test_hive_must_be_quiet(self):
         directory = self.define("t")
         definition, txns = self.in_hive(), []
