@@ -18,11 +18,11 @@ from launcher import run
 from live_site import live_hive
 from metastore_servers import Relay, running
 from trino_client import run_statement
-from warehouses import s3_warehouse
+from warehouses import limited_credentials, s3_warehouse
 
 STEPS = int(os.environ.get("SKEP_TEST_STEPS", "40"))
 ACID = "STORED AS ORC TBLPROPERTIES ('transactional'='true', 'no_auto_compaction'='true')"
-REFUSALS = "SNAPSHOT_TOO_OLD|NO_SUCH_TABLE|NO_SUCH_PARTITION"
+REFUSALS = "SNAPSHOT_TOO_OLD|NOT_ENOUGH_HISTORY|NO_SUCH_TABLE|NO_SUCH_PARTITION"
 QUERY = "SELECT k, s, p FROM live.t"
 
 
@@ -72,8 +72,18 @@ class Hive4(DaemonTest):
                      "CREATE EXTERNAL TABLE live.x (k int) PARTITIONED BY (p string)", "INSERT INTO live.x VALUES (1, 'a')",
                      "INSERT INTO live.t VALUES " + ", ".join(f"({k}, 'first', '{'abc'[k % 5 % 3]}')" for k in range(12)))
 
+    def run_in_hive(self, statement):
+        # Hive also looks into directories that it will not read, and fails if its compactor or cleaner has just removed one.
+        for _ in range(5):
+            try:
+                return self.hive.sql(statement)
+            except HiveError as error:
+                if not re.search("ls: cannot access|FileNotFoundException", str(error).partition("Meanwhile in")[0]):
+                    raise
+        return self.hive.sql(statement)
+
     def in_hive(self, *statements):
-        return [tuple(sorted(map(tuple, self.hive.sql(statement)), key=repr)) for statement in statements][-1]
+        return [tuple(sorted(map(tuple, self.run_in_hive(statement)), key=repr)) for statement in statements][-1]
 
     def in_skep(self, query=QUERY):
         """The rows, or None after a clear refusal."""
@@ -145,7 +155,7 @@ class Hive4(DaemonTest):
                 ["ALTER TABLE live.t RENAME TO live.aside", "ALTER TABLE live.aside RENAME TO live.t"]])}[kind]
         self.history += statements
         for statement in statements:
-            self.hive.sql(statement)
+            self.run_in_hive(statement)
 
     def await_replica(self):
         self.relay.is_cut, rows = False, self.in_hive(QUERY)
@@ -279,5 +289,8 @@ class OnS3(Hive4):
         os.environ.update(warehouse.env)
         for server, hadoop in ("HIVE", "3.3.6"), ("METASTORE", "3.4.2"):
             os.environ[f"SKEP_{server}_CLASSPATH"] = self.enterContext(running("s3a", env={"SKEP_HADOOP_VERSION": hadoop}))["SKEP_TEST_S3A"]
+        reader = limited_credentials(warehouse.env, {"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": ["s3:ListBucket", "s3:GetObject"], "Resource": "arn:aws:s3:::*"}]})
+        read_only = ["env", *map("=".join, reader.items())]
         # By default, Hive keeps the keys from its tasks.
-        return warehouse.root, (), {"hive.conf.hidden.list": "javax.jdo.option.ConnectionPassword"}, warehouse.hadoop_settings()
+        return warehouse.root, read_only, {"hive.conf.hidden.list": "javax.jdo.option.ConnectionPassword"}, warehouse.hadoop_settings()

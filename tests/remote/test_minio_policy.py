@@ -1,12 +1,9 @@
 """Tables on a real MinIO, with credentials for one prefix and a KMS key."""
 
-import json
 from unittest import mock
-from urllib.parse import urlencode
-from xml.etree import ElementTree
 
 from remote_harness import RemoteTest
-from warehouses import S3Warehouse, Warehouse, curl, path_of, real_server
+from warehouses import S3Warehouse, Warehouse, limited_credentials, path_of, real_server
 
 OBJECTS = "arn:aws:s3:::skep/teams/sales/*"
 POLICY = {"Version": "2012-10-17", "Statement": [
@@ -23,16 +20,9 @@ class MinioPolicy(RemoteTest):
     @classmethod
     def open_warehouse(cls) -> Warehouse:
         env = cls.enterClassContext(real_server("minio"))
-        form = urlencode({"Action": "AssumeRole", "Version": "2011-06-15", "Policy": json.dumps(POLICY)})
-        reply = ElementTree.fromstring(curl(
-            "--aws-sigv4", "aws:amz:us-east-1:sts", "--user", f"{env['AWS_ACCESS_KEY_ID']}:{env['AWS_SECRET_ACCESS_KEY']}",
-            "--data", form, env["AWS_ENDPOINT_URL"] + "/"))
         cls.admin = S3Warehouse("s3://skep", env)
-        fields = {"AWS_ACCESS_KEY_ID": "AccessKeyId", "AWS_SECRET_ACCESS_KEY": "SecretAccessKey",
-                  "AWS_SESSION_TOKEN": "SessionToken"}
-        limited = {name: reply.findtext(".//{*}" + field, "") for name, field in fields.items()}
         return S3Warehouse("s3://skep/teams/sales",
-                           {**env, **limited, "AWS_SERVER_SIDE_ENCRYPTION": "aws:kms", "AWS_SSE_KMS_KEY_ID": "skep"})
+                           {**env, **limited_credentials(env, POLICY), "AWS_SERVER_SIDE_ENCRYPTION": "aws:kms", "AWS_SSE_KMS_KEY_ID": "skep"})
 
     def assert_encrypted(self, directory: str) -> None:
         (name,) = (name for name in self.admin.names(directory) if name.startswith("bucket"))

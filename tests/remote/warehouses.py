@@ -9,7 +9,7 @@ import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 from xml.etree import ElementTree
 
 from mock_s3 import BUCKET, MockS3
@@ -117,6 +117,16 @@ def warehouse_on_mock_hdfs(server: MockWebHdfs, config: str) -> HdfsWarehouse:
     write_hadoop_config(config, {"fs.defaultFS": "hdfs://127.0.0.1:8020", "dfs.namenode.http-address": server.address})
     env = {"HADOOP_CONF_DIR": config, "HADOOP_USER_NAME": "hive"}
     return HdfsWarehouse("hdfs://127.0.0.1:8020/warehouse", env, server.url)
+
+
+def limited_credentials(env: dict[str, str], policy: object) -> dict[str, str]:
+    """The variables of a session on MinIO that has only this policy."""
+    form = urlencode({"Action": "AssumeRole", "Version": "2011-06-15", "Policy": json.dumps(policy)})
+    reply = ElementTree.fromstring(curl(
+        "--aws-sigv4", "aws:amz:us-east-1:sts", "--user", f"{env['AWS_ACCESS_KEY_ID']}:{env['AWS_SECRET_ACCESS_KEY']}",
+        "--data", form, env["AWS_ENDPOINT_URL"] + "/"))
+    fields = {"AWS_ACCESS_KEY_ID": "AccessKeyId", "AWS_SECRET_ACCESS_KEY": "SecretAccessKey", "AWS_SESSION_TOKEN": "SessionToken"}
+    return {name: reply.findtext(".//{*}" + field, "") for name, field in fields.items()}
 
 
 @contextlib.contextmanager
