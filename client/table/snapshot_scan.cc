@@ -123,7 +123,7 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   if (on_warning_ && table_.kind == TableKind::kExternal)
     WarnOfForeignLog(fs_, table_, on_warning_);
   if (on_warning_ && table_.stale_by.count() > 0) {
-    on_warning_(fmt::format("{0} is as Hive had it {1} ago; run `skepctl replicate {0} --metastore {2}`",
+    on_warning_(fmt::format("{0} is as Hive had it {1} ago; restart the `skepctl replicate` that follows {2}",
                             name.ToString(),
                             FormatSpan(table_.stale_by), PropertyIgnoreCase(table_.properties, kFollowedMetastoreProperty)));
   }

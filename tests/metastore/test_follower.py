@@ -82,7 +82,7 @@ class Follower(FollowerTest):
         self.assert_rows(table, ROWS)
         for path in inputs:
             shutil.rmtree(path)
-            self.assertIn(f"run `skepctl replicate {table} --metastore {self.proxy.uri}` once", self.try_ctl("read", table).stderr)
+            self.assertIn(f"another round for all the tables that it follows at {self.proxy.uri}", self.try_ctl("read", table).stderr)
         self.ctl("replicate", table, "--metastore", self.proxy.uri)
         self.assert_rows(table, ROWS)
         self.assertEqual(self.try_ctl("doctor", "--all").stdout.count(table), 0)

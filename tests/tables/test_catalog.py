@@ -113,6 +113,14 @@ class Catalog(DaemonTest):
                 row |= {new: value} if kind in ("rename", "add") else {}
                 self.assertEqual(self.read(table), [row])
 
+    def test_the_advice_covers_a_partition_without_rows(self):
+        self.insert(table := self.create("a int", "--partitioned-by", "p int"), [{"a": 1, "p": 1}, {"a": 2, "p": 2}])
+        self.ctl("sql", f"DELETE FROM {table} WHERE a = 2; ALTER TABLE {table} CHANGE a b int; INSERT OVERWRITE TABLE {table} SELECT * FROM {table}")
+        by_name = ("set", "properties", table, "skep.column.matching=name")
+        self.ctl(*re.findall("`skepctl (.*?)`", self.try_ctl(*by_name).stderr)[0].split())
+        self.ctl(*by_name)
+        self.assert_rows(table, [{"b": 1, "p": 1}])
+
     def test_a_dropped_column_does_not_come_back(self):
         table = self.create("a int, b int")
         self.insert(table, [{"a": 1, "b": 2}] * 2, "--commit-every", 1)

@@ -9,6 +9,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/hive/column_matching.h"
+#include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"
@@ -54,11 +55,11 @@ absl::Status CheckMatchingStays(const TableRow& table, const Properties& propert
   return MakeError(
       ErrorReason::kOperationNotAllowed,
       fmt::format("cannot change the matching of columns of {1}: older files have other names or "
-                  "positions for `{0}`, whose values would be lost or misplaced. Rewrite them with "
-                  "INSERT OVERWRITE TABLE {1} SELECT * FROM {1}, and then repeat this in skepctl "
-                  "or Spark",
+                  "positions for {0}, whose values would be lost or misplaced. First {2}, and then "
+                  "repeat this in skepctl or Spark",
                   columns,
-                  table.name.ToString()),
+                  table.name.ToString(),
+                  AdviceToRewrite(table)),
       {{"table", table.name.ToString()},
        {"operation", "set properties"},
        {"misaligned_columns", columns}});

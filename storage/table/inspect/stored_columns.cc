@@ -8,6 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
+#include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/partition_format.h"
 
@@ -48,6 +49,18 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
       break;
   }
   return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat;
+}
+
+// Prefers the property that Hive obeys too.
+std::string StatementToMatch(const TableRow& table, bool by_position) {
+  const bool as_hive = table.format == FileFormat::kParquet &&
+                       PropertyIgnoreCase(table.properties, kColumnMatchingProperty).empty();
+  return fmt::format(
+      "ALTER TABLE {} SET TBLPROPERTIES ({})",
+      table.name.ToString(),
+      as_hive
+          ? fmt::format("'parquet.column.index.access' = '{}'", by_position)
+          : fmt::format("'{}' = '{}'", kColumnMatchingProperty, by_position ? "position" : "name"));
 }
 
 }  // namespace
@@ -127,19 +140,13 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
     renames |= origin && changed_.columns[i].name != table_.schema.columns[*origin].name;
     moves |= origin && *origin != i;
   }
-  const std::string name = table_.name.ToString();
   std::string advice = "Create another table and copy the rows";
   if (!(matching_ == ColumnMatching::kName ? renames : moves)) {  // an earlier change is in the way
     if (IsTransactional(table_.kind) && names_in_files())
-      advice = fmt::format(
-          "First rewrite the files with INSERT OVERWRITE TABLE {0} SELECT * FROM {0}", name);
+      advice = "First " + AdviceToRewrite(table_);
   } else if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
-    advice = renames && moves
-                 ? "Rename in a statement of its own"
-                 : fmt::format("First run ALTER TABLE {} SET TBLPROPERTIES ('{}' = '{}')",
-                               name,
-                               kColumnMatchingProperty,
-                               renames ? "position" : "name");
+    advice = renames && moves ? "Rename in a statement of its own"
+                              : "First run " + StatementToMatch(table_, /*by_position=*/renames);
   }
   return CannotAlter(table_.name, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
 }
@@ -182,7 +189,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
     const bool uncovers = !origin && source == name && !dropped_before_.contains(name) &&
                           std::ranges::count(before.file_names(), name) == 0;
     if (uncovers || source == (origin ? before.SourceOf(*origin) : "")) continue;
-    if (!origin && source == name) {
+    if (source == name) {
       return RefuseFile(
           file.path, fmt::format("the new `{}` would show the values of an earlier column", name));
     }

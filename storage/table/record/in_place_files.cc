@@ -48,9 +48,9 @@ absl::Status ChangedByHive(const std::string& path,
   return MakeError(
       ErrorReason::kSnapshotTooOld,
       fmt::format(
-          "{0} is not as the last round found it, so {1} is not read. Hive may have "
-          "replaced it; run `skepctl replicate {1} --metastore {2}` once, and try again. If "
-          "that changes nothing, check that this host has the warehouse mounted",
+          "{0} is not as the last round found it, so {1} is not read. Hive may have replaced it; "
+          "let `skepctl replicate` finish another round for all the tables that it follows at {2}. "
+          "If that changes nothing, check that this host has the warehouse mounted",
           Printable(path),
           table.ToString(),
           metastore),
