@@ -105,7 +105,7 @@ class Examination {
     }
     if (skipped > 0)
       run_.Say("note: for " + Counted(skipped, "table") +
-               ", this shows only what the daemon's hourly check of files has found; `skepctl "
+               ", this shows only what the daemon's own check of files has found; `skepctl "
                "doctor --all` looks at every file now");
     return absl::OkStatus();
   }
