@@ -202,6 +202,16 @@ class WithExtension(SparkTest):
                               ("compact()", "needs a table"), ("history('d.absent')", "no transactional table")]:
             self.refuses(message, f"CALL system.{call}")
 
+    def test_the_advice_of_a_refused_rollback_restores_the_rows(self):
+        table = self.table("(a int, b int) PARTITIONED BY (p int) STORED AS PARQUET", "INSERT INTO $ VALUES (1, 2, 1)")
+        self.sql(f"ALTER TABLE {table} ALTER COLUMN b FIRST")
+        self.sql(f"INSERT INTO {table} VALUES (4, 3, 2)")
+        advice = self.refuses("list the present columns", f"CALL system.rollback('{table}', 1)")
+        self.addCleanup(self.sql, "RESET spark.sql.sources.partitionOverwriteMode")
+        self.sql(re.findall(r"SET \S+ = \w+", advice)[0])
+        self.sql(f"INSERT OVERWRITE {table} SELECT b, a, p FROM {table} VERSION AS OF 1")
+        self.assert_both_read(table, [(2, 1, 1)])
+
     def test_history_and_rollback(self):
         table = self.table("(k int) PARTITIONED BY (p int)", "INSERT INTO $ VALUES (1, 1), (2, 2)", "DELETE FROM $ WHERE k = 1",
                            "ALTER TABLE $ ADD COLUMNS (v int DEFAULT 7)", "INSERT INTO $ VALUES (3, 3, 3)")

@@ -116,7 +116,8 @@ final class Procedures {
       if (past.getBreakingChangesCount() > 0) {
         throw new SkepException("OPERATION_NOT_ALLOWED", table + " cannot go back to version " + past.getVersion()
             + ", because " + String.join(", and ", past.getBreakingChangesList())
-            + "; use INSERT OVERWRITE with VERSION AS OF, and list the columns in their present order instead of *");
+            + "; SET spark.sql.sources.partitionOverwriteMode = static, and use INSERT OVERWRITE with VERSION AS OF. "
+            + "Instead of *, list the present columns in their order, with NULL for new ones");
       }
       // Without the select, Spark would resolve the source and the target together, and give both the same options.
       session.read().option(SkepTable.ROWS_OF_VERSION, past.getVersion()).table(sqlName()).select("*")
