@@ -184,7 +184,7 @@ class Columns(EngineTest):
         self.assertEqual(self.call("CheckColumns", **self.request(table, **swap)), {})
         self.insert(table, [{"k": 1, "v": 2, "p": 1}])
         self.assertEqual(self.call("CheckColumns", **self.request(table, k=("bigint", 0))), {"properties": {"_meta.dropped_columns": "v"}})
-        for message, columns in [("`v` would get the values stored as `v`", swap), ("choose a wider type", {"k": ("smallint", 0)}),
+        for message, columns in [("`v` would show the values of an earlier column", swap), ("choose a wider type", {"k": ("smallint", 0)}),
                                  ("origins", {}), ("origins", {"k": ("int", 2)}), ("come from `k`", {"k": ("int", 0), "v": ("int", 0)})]:
             self.refuses(message, "CheckColumns", **self.request(table, **columns))
         self.assertEqual(self.client("reader").call("CheckColumns", **self.request(table, **swap))[0], "PERMISSION_DENIED")

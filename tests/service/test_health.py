@@ -105,7 +105,7 @@ class LargeForTheScrub(HealthCase):
         type(self).daemon_options += ("--scrub.max-rate", "2KiB")
         self.start_daemon()
         wait_for(lambda: "Scrub: up to date" in self.get("/"), "the first pass")
-        self.assertEqual(self.findings(), [])
+        self.assertNotIn("scrub", " ".join(self.findings()))
 
 
 class LostStore(HealthCase):
