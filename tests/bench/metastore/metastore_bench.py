@@ -3,10 +3,12 @@
 
 Usage: metastore_bench.py BUILD_DIRECTORY [postgres|mariadb]
 
-With a database it runs Hive 3.1 on that one, and otherwise Hive 4.
+With a database it runs Hive 3.1 on that one, and otherwise Hive 4. If compact_bench.py has kept a table that Hive wrote,
+the worker's own time for that is also compared with `cp` + `sync`.
 """
 
 import os
+import re
 import shutil
 import statistics
 import subprocess
@@ -24,10 +26,12 @@ os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client
 STUBS = tempfile.TemporaryDirectory()  # a release build has none
 subprocess.run(["thrift", "-r", "--gen", "py", "-I", "../proto/hive", "-I", "../client/hive", "-out", STUBS.name,
                 "metastore/setup.thrift"], cwd=TESTS, check=True)
-sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", STUBS.name]
+sys.path += [f"{TESTS}/tables", f"{TESTS}/metastore", f"{TESTS}/bench/cli", STUBS.name]
 
+from bench_support import report, run, seconds
 from harness import wait_for
 from hive3_harness import Hive3Test
+from hive_types import ttypes as hive
 from metastore_harness import READY, MetastoreTest
 
 ROUNDS = 5
@@ -57,21 +61,38 @@ class Benchmark(MetastoreTest):
         start = time.perf_counter()
         done = f"compaction.done compaction_id={self.request(name)} "
         wait_for(lambda: done in self.log.read_text(), "the compaction")
-        seconds = time.perf_counter() - start
+        elapsed = time.perf_counter() - start
         self.wait_for_states("succeeded" if DATABASE else READY, name=name)
         self.assertTrue(list(directory.glob(f"base_{writes:07}*")))
-        return seconds
+        return elapsed
 
     def measure(self, label: str, source: str, writes: int) -> None:
         warm_up_and_rounds = [(self.time_in_skepd(source), self.time_for_metastore(source, writes))
                               for _ in range(1 + ROUNDS)]
-        own, hive = zip(*warm_up_and_rounds[1:], strict=True)
-        print(f"{label:34} metastore {statistics.median(hive):.2f} s ({min(hive):.2f}-{max(hive):.2f})  "
+        own, theirs = zip(*warm_up_and_rounds[1:], strict=True)
+        print(f"{label:34} metastore {statistics.median(theirs):.2f} s ({min(theirs):.2f}-{max(theirs):.2f})  "
               f"skepd {statistics.median(own):.2f} s  limit {1.1 * statistics.median(own) + 1:.2f} s")
+
+    def time_copy_and_worker(self, deltas: list[Path]) -> tuple[float, float]:
+        name = f"t{next(self.names)}"
+        columns = {"id": "bigint", "name": "string", "amount": "decimal(12,2)", "ts": "timestamp"}
+        directory = self.define(name, cols=[hive.FieldSchema(*column) for column in columns.items()])
+        for _ in deltas:
+            self.write(name)
+        os.sync()
+        copying = seconds(lambda: (run(["cp", "-r"], *deltas, directory), run(["sync", "-f"], directory)))
+        done = re.compile(rf"compaction.done compaction_id={self.request(name)} .*took_ms=(\d+)")
+        wait_for(lambda: done.search(self.log.read_text()), "the compaction")
+        self.wait_for_states("succeeded" if DATABASE else READY, name=name)
+        shutil.rmtree(directory)
+        return copying, int(done.findall(self.log.read_text())[0]) / 1000
 
     def test_compactions(self) -> None:
         self.start_worker(uri=self.direct_uri)
         self.measure("3 rows", "d.source", 4)
+        if deltas := list(BUILD.glob("benchmarks/hive-10000000/delta_*")):
+            copying, compacting = zip(*(self.time_copy_and_worker(deltas) for _ in range(2 * ROUNDS + 1)))
+            report("the worker on Hive's files / cp + sync", list(copying), list(compacting))
         source = self.create("k int, s string")
         rows = self.file("k,s\n" + "".join(f"{k},{k * 0x9E3779B97F4A7C15 % 2**64:x}\n" for k in range(1_000_000)), ".csv")
         for _ in range(DELTAS):
