@@ -6,7 +6,6 @@
 #include "client/table/snapshot_scan.h"
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
-#include "storage/model/errors.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/inspect/stored_columns.h"
@@ -57,16 +56,6 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   }
   SKEP_RETURN_IF_ERROR(txn->Commit());
   return ColumnSpecsOf(changed.columns);
-}
-
-absl::Status RetryAfterColumnCheck(Session& session,
-                                   const TableName& table,
-                                   const LockOptions& lock,
-                                   const std::function<absl::Status()>& set_properties) {
-  absl::Status status = set_properties();
-  if (!MetadataOf(status).contains("misaligned_columns")) return status;
-  SKEP_RETURN_IF_ERROR(session.AlterColumns(table, {}, lock).status());
-  return set_properties();
 }
 
 }  // namespace skep::client

@@ -9,9 +9,7 @@
 #include "proto/wire/table_wire.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/model/hive/hive_view.h"
-#include "storage/model/hive/storage_properties.h"
 #include "storage/table/inspect/stored_columns.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
@@ -84,9 +82,7 @@ absl::StatusOr<v1::CheckColumnsResponse> CheckColumns(const EngineCall& call,
   SKEP_RETURN_IF_ERROR(table::CheckColumnTypes(row, change));
   SKEP_RETURN_IF_ERROR(table::CheckConstrainedColumns(row, change));
   v1::CheckColumnsResponse response;
-  if (ChangesOnlyComments(row.schema.columns, change) &&
-      PropertyIgnoreCase(row.properties, kMisalignedColumnsProperty).empty())
-    return response;
+  if (ChangesOnlyComments(row.schema.columns, change)) return response;
   SKEP_ASSIGN_OR_RETURN(const table::ScanOptions options, table::ScanOptionsFor(row));
   fs::FileSystem& fs = call.dependencies.fs;
   table::StoredColumnCheck check(fs, row, change, table.info.trino);

@@ -6,6 +6,7 @@
 #include "proto/wire/page_token.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
+#include "server/rpc/matching_check.h"
 #include "server/rpc/methods/history_methods.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/services.h"
@@ -181,16 +182,23 @@ absl::Status Drop(const Dependencies& d,
       d, name, context, drop, [](Ticket& ticket) { ticket.Reply(v1::DropTableResponse()); });
 }
 
-absl::Status SetProperties(const v1::SetTablePropertiesRequest& request,
+absl::Status SetProperties(const Dependencies& d,
+                           const v1::SetTablePropertiesRequest& request,
                            Context& context,
                            v1::SetTablePropertiesResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const wire::SetProperties command, wire::FromProto(request));
-  SKEP_RETURN_IF_ERROR(context.state.catalog().SetProperties(
-      command.name, command.set, command.unset, context.now, context.unit));
-  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info,
-                        context.state.catalog().GetTable(command.name));
-  wire::ToProto(info, response->mutable_table());
-  return absl::OkStatus();
+  const auto change = [command](state::State& state,
+                                state::Now now,
+                                state::Unit& unit,
+                                const Properties& set,
+                                v1::SetTablePropertiesResponse* reply) -> absl::Status {
+    SKEP_RETURN_IF_ERROR(
+        state.catalog().SetProperties(command.name, set, command.unset, now, unit));
+    SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.catalog().GetTable(command.name));
+    wire::ToProto(info, reply->mutable_table());
+    return absl::OkStatus();
+  };
+  return ChangeProperties(d, context, command.name, command.set, command.unset, change, response);
 }
 
 v1::ListDirectoriesResponse::Role RoleOf(duties::DirectoryRole role) {
@@ -255,7 +263,7 @@ loop::Service MakeTableService(const Dependencies& d) {
   AddMethod(service, "ListTables", List);
   AddMethod(service, "ListPartitions", ListPartitions);
   AddMethod(service, "DropTable", Drop, d, {.makes = true});
-  AddMethod(service, "SetTableProperties", SetProperties, {.makes = true});
+  AddMethod(service, "SetTableProperties", SetProperties, d, {.makes = true});
   AddMethod(service, "ListDirectories", ListDirectories, d);
   AddWriteIdMethods(service);
   AddDatabaseMethods(d, service);

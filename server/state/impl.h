@@ -113,6 +113,8 @@ struct State::Impl {
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   std::set<std::pair<TableId, std::string>> leftovers;  // dropped partitions with unknown files
   ChangeLog changes;
+  std::map<TableId, CommitSeq> matching_changes;  // the last one of each table since the load
+  std::map<TableId, int64_t> reads;               // the snapshots given out since the load
   LockTable lock_table;
   LockRows lock_rows;
   std::vector<LockId>

@@ -86,7 +86,7 @@ class Catalog(DaemonTest):
                 self.ctl("alter", "table", table, *change, "--yes")
                 rows = self.read(table)
                 self.fails(f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}", "set", "properties", table, other)
-                self.fails("older files", "set", "properties", table, other, "_meta.misaligned_columns=")
+                self.fails("older files", "sql", "ALTER TABLE {} SET TBLPROPERTIES ('{}' = '{}')".format(table, *other.split("=")))
                 self.ctl("sql", f"INSERT OVERWRITE TABLE {table} SELECT * FROM {table}")
                 self.ctl("set", "properties", table, other)
                 self.assert_rows(table, rows)

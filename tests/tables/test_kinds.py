@@ -166,6 +166,17 @@ class Kinds(DaemonTest):
             self.ctl("set", "properties", table, "--unset", "skep.column.matching")
             self.assert_rows(table, [row] * 2)
 
+    def test_the_files_decide_whether_the_matching_may_change(self):
+        self.insert(source := self.create("a int, b int"), [{"a": 1, "b": 2}])
+        ddl = "CREATE TABLE t (x int, b int) STORED AS ORC TBLPROPERTIES ('transactional'='true')"
+        table = self.register(self.copy(self.location(source)), ddl)
+        by_name = ("set", "properties", table, "skep.column.matching=name")
+        self.fails("`x` would lose its values", *by_name)
+        self.assertNotIn("force", self.ctl(*by_name, "skep.column.matching.force=true"))
+        self.assert_rows(table, [{"x": None, "b": 2}])
+        self.ctl("set", "properties", table, "skep.column.matching=position")
+        self.assert_rows(table, [{"x": 1, "b": 2}])
+
     def test_a_value_that_outgrew_its_column_is_never_cut(self):
         source = self.create("s string, n struct<a:int>")
         for text in ("ab", "abcdef"):

@@ -1,6 +1,5 @@
 #include <string>
 
-#include "client/catalog/column_changes.h"
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/table_format.h"
 #include "client/cli/arguments/text_file.h"
@@ -142,13 +141,7 @@ absl::StatusOr<int> RunCommand(Run& run, const SetProperties& options) {
   *request.mutable_name() = ProtoName(name);
   request.mutable_set()->insert(set.begin(), set.end());
   request.mutable_unset()->Add(options.unset.begin(), options.unset.end());
-  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
-  v1::SetTablePropertiesResponse reply;
-  const auto call = [&]() -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(reply, run.Call(request));
-    return absl::OkStatus();
-  };
-  SKEP_RETURN_IF_ERROR(client::RetryAfterColumnCheck(*session, name, run.lock_options(), call));
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
   const Properties properties = SortedProperties(reply.table());
   std::string text = name.ToString() + (properties.empty() ? " has no properties" : " has");
   for (const auto& [key, value] : properties) text += "\n  " + Printable(key + "=" + value);

@@ -6,6 +6,7 @@
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
 #include "server/rpc/commands/table_commands.h"
+#include "server/rpc/matching_check.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/services.h"
 #include "server/rpc/unary.h"
@@ -103,13 +104,21 @@ absl::Status UpdateTable(const Dependencies& d,
     if (location != before.row.location)
       location = fs::WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
-  SKEP_RETURN_IF_ERROR(
-      context.state.catalog().UpdateTable(name, command, context.now, context.unit));
-  SKEP_ASSIGN_OR_RETURN(
-      const state::TableInfo info,
-      context.state.catalog().GetTable(command.definition ? command.definition->name : name));
-  wire::ToProto(info, response->mutable_table());
-  return absl::OkStatus();
+  const auto change = [name, command](state::State& state,
+                                      state::Now now,
+                                      state::Unit& unit,
+                                      const Properties& set,
+                                      v1::UpdateTableResponse* reply) mutable -> absl::Status {
+    command.set_properties = set;
+    SKEP_RETURN_IF_ERROR(state.catalog().UpdateTable(name, command, now, unit));
+    SKEP_ASSIGN_OR_RETURN(
+        const state::TableInfo info,
+        state.catalog().GetTable(command.definition ? command.definition->name : name));
+    wire::ToProto(info, reply->mutable_table());
+    return absl::OkStatus();
+  };
+  return ChangeProperties(
+      d, context, name, command.set_properties, command.unset_properties, change, response);
 }
 
 absl::Status SetPartitions(const Dependencies& d,

@@ -71,6 +71,10 @@ absl::Status CheckNewDefinition(const State::Impl& s,
   SKEP_RETURN_IF_ERROR(
       WithProperties(table, alteration.properties, alteration.unset_properties).status());
   if (alteration.columns.empty()) return absl::OkStatus();
+  if (const auto changed = s.matching_changes.find(table.id);
+      changed != s.matching_changes.end() && changed->second > txn.snapshot_seq)
+    return TableMayNot(
+        table.name, "alter", "its columns are matched differently by now; try again");
   SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(table, alteration.columns));
   return absl::OkStatus();
 }

@@ -8,8 +8,6 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/held_properties.h"
-#include "storage/model/hive/column_matching.h"
-#include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/replica_source.h"
@@ -42,27 +40,6 @@ absl::Status CheckBucketHashStays(const TableRow& table, const Properties& prope
                      "change bucketing_version of",
                      "its rows lie in the buckets of the present one; create another table and "
                      "copy the rows");
-}
-
-absl::Status CheckMatchingStays(const TableRow& table, const Properties& properties) {
-  const auto by_name = [&](const Properties& of) {
-    return ColumnMatchingOf(table.format, of) == ColumnMatching::kName;
-  };
-  // Only a check of the files empties the list, so one that comes with the change does not count.
-  std::string columns = PropertyIgnoreCase(table.properties, kMisalignedColumnsProperty);
-  if (columns.empty()) columns = PropertyIgnoreCase(properties, kMisalignedColumnsProperty);
-  if (columns.empty() || by_name(properties) == by_name(table.properties)) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kOperationNotAllowed,
-      fmt::format("cannot change the matching of columns of {1}: older files have other names or "
-                  "positions for {0}, whose values would be lost or misplaced. First {2}, and then "
-                  "repeat this in skepctl or Spark",
-                  columns,
-                  table.name.ToString(),
-                  AdviceToRewrite(table)),
-      {{"table", table.name.ToString()},
-       {"operation", "set properties"},
-       {"misaligned_columns", columns}});
 }
 
 // In Hive these properties convert a table, and so decide whether DROP TABLE deletes its files.
@@ -110,7 +87,6 @@ absl::Status CheckMayBeSet(const TableRow& table, const TableRow& changed, const
   if (IsReplica(changed))
     return TableMayNot(table.name, "make a replica of", "use `skepctl replicate`");
   if (!set.empty()) SKEP_RETURN_IF_ERROR(CheckPropertiesSize(changed.properties));
-  SKEP_RETURN_IF_ERROR(CheckMatchingStays(table, changed.properties));
   return CheckExternalStays(table, set);
 }
 

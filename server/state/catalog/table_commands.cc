@@ -398,6 +398,8 @@ absl::Status Catalog::Drop(TxnId txn, const TableName& name, Now now, Unit& unit
 }
 
 void State::Impl::DropTable(TableId id, TxnId by, Now now, Unit& unit) {
+  reads.erase(id);
+  matching_changes.erase(id);
   const TableName name = registry.Find(id)->name;
   for (CompactionId compaction : queue.OfTable(id)) {
     const TxnId compactor = queue.Find(compaction)->txn;

@@ -17,6 +17,7 @@
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/hive/column_matching.h"
 #include "storage/model/known_properties.h"
 
 namespace skep::state {
@@ -146,6 +147,9 @@ void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
   const TableRow& old = *registry.Find(row.id);
   if (row == old) return;
   KeepFormerDefinition(row, now, unit);
+  // A concurrent change of columns has checked the files under the former matching.
+  if (ColumnMatchingOf(row.format, row.properties) != ColumnMatchingOf(old.format, old.properties))
+    matching_changes[row.id] = unit.seq();
   const Properties before = WithLegacyProperties(old);
   const Properties after = WithLegacyProperties(row);
   PropertiesEvent changed{EventTableOf(row.id), {}};

@@ -18,6 +18,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/s3_schemes.h"
+#include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
@@ -177,6 +178,10 @@ void AlterMethods::AlterTransactional(const hive::CatalogTable& current,
     caller_.Call<v1::UpdateTableResponse>(update);
     return;
   }
+  if (ColumnMatchingOf(row.format, wanted.row.properties) !=
+      ColumnMatchingOf(row.format, row.properties))
+    Unsupported("change how columns are matched together with the columns or the name",
+                "set the property in a call of its own");
   std::optional<TableMove> move;
   caller_.InTransaction([&](v1::CommitTransactionRequest& commit) {
     v1::TableAlteration& alteration = *commit.add_alterations();

@@ -27,9 +27,6 @@ inline constexpr std::string_view kReadOnlyProperty = "skep.read.only";
 inline constexpr char kPurgeProperty[] = "external.table.purge";
 // Set by ALTER TABLE: the stored columns that compaction may leave out, separated by commas.
 inline constexpr std::string_view kDroppedColumnsProperty = "_meta.dropped_columns";
-// Set by ALTER TABLE: the columns whose name and position disagree in some file, separated by
-// commas. While there is one, the table cannot change between matching by name and by position.
-inline constexpr std::string_view kMisalignedColumnsProperty = "_meta.misaligned_columns";
 
 inline constexpr std::string_view kJsonSerde = "org.apache.hadoop.hive.serde2.JsonSerDe";
 

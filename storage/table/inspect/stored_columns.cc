@@ -97,14 +97,9 @@ absl::Status StoredColumnCheck::CheckFiles(const Scan& files, const PartitionSto
 }
 
 Properties StoredColumnCheck::PropertiesToSet() const {
-  Properties changed;
-  const auto set = [&](std::string_view key, const std::set<std::string>& names) {
-    const std::string value = JoinText(std::vector(names.begin(), names.end()), ",");
-    if (value != PropertyIgnoreCase(defined_.properties, key)) changed.emplace(key, value);
-  };
-  set(kDroppedColumnsProperty, dropped_);
-  set(kMisalignedColumnsProperty, misaligned_);
-  return changed;
+  if (dropped_ == dropped_before_) return {};
+  return {{std::string(kDroppedColumnsProperty),
+           JoinText(std::vector(dropped_.begin(), dropped_.end()), ",")}};
 }
 
 bool StoredColumnCheck::names_in_files() const {
@@ -144,7 +139,8 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
   if (!(matching_ == ColumnMatching::kName ? renames : moves)) {  // an earlier change is in the way
     if (IsTransactional(table_.kind) && names_in_files())
       advice = "First " + AdviceToRewrite(table_);
-  } else if (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet) {
+  } else if (IsTransactional(table_.kind) &&
+             (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet)) {
     advice = renames && moves ? "Rename in a statement of its own"
                               : "First run " + StatementToMatch(table_, /*by_position=*/renames);
   }
@@ -204,20 +200,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
                        std::ranges::count(after->file_names(), name) == 0;
     if (loses || dropped_before_.contains(name)) dropped_.insert(name);
   }
-  if (names_in_files()) NoteMisaligned(stored, *after);
   return absl::OkStatus();
-}
-
-void StoredColumnCheck::NoteMisaligned(const std::vector<Column>& stored,
-                                       const ColumnMapping& mapping) {
-  const ColumnMatching opposite =
-      matching_ == ColumnMatching::kName ? ColumnMatching::kPosition : ColumnMatching::kName;
-  for (size_t i = 0; i < changed_.columns.size(); ++i) {
-    const Column& column = changed_.columns[i];
-    if (i < stored.size() && stored[i].name == column.name) continue;
-    const auto other = ColumnMapping::Make(stored, changed_.columns, {column}, "", opposite);
-    if (!other.ok() || other->SourceOf(0) != mapping.SourceOf(i)) misaligned_.insert(column.name);
-  }
 }
 
 }  // namespace skep::table

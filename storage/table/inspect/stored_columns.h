@@ -29,7 +29,7 @@ class StoredColumnCheck {
 
   // Checks the files of a partition. Errors: CannotAlter, and those of opening a file.
   absl::Status CheckFiles(const Scan& files, const PartitionStorage& storage);
-  // kDroppedColumnsProperty and kMisalignedColumnsProperty for these files, if they change.
+  // kDroppedColumnsProperty for these files, if it changes.
   Properties PropertiesToSet() const;
 
  private:
@@ -39,7 +39,6 @@ class StoredColumnCheck {
   absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
   absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
   absl::Status CheckFile(const SourceFile& file);
-  void NoteMisaligned(const std::vector<Column>& stored, const ColumnMapping& mapping);
 
   fs::FileSystem& fs_;
   const TableRow& defined_;
@@ -47,7 +46,6 @@ class StoredColumnCheck {
   const TrinoMode trino_;
   const std::set<std::string> dropped_before_;
   std::set<std::string> dropped_;
-  std::set<std::string> misaligned_;
   // These are for the files of the latest partition.
   PartitionStorage storage_;
   TableRow table_;

@@ -159,11 +159,7 @@ absl::Status AlterProperties(Context& context, const Name& name, bool setting) {
   }
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, FinishAlter(context, name));
   if (AsksForConversion(table, set)) return MakeTransactional(context, name, set);
-  return context.WithLock([&](const LockOptions& lock) {
-    return client::RetryAfterColumnCheck(context.session(), table.name, lock, [&] {
-      return context.session().SetTableProperties(table.name, set, unset).status();
-    });
-  });
+  return context.session().SetTableProperties(table.name, set, unset).status();
 }
 
 absl::Status Touch(Context& context, const Name& name) {

@@ -55,19 +55,7 @@ final class Alteration {
   }
 
   private Definition update(Connection connection) {
-    update.setName(table.name());
-    try {
-      return new Definition(connection.call(update, UpdateTableResponse.parser()).getTable());
-    } catch (SkepException e) {
-      if (!e.is("OPERATION_NOT_ALLOWED") || table.proto().getPropertiesOrDefault("_meta.misaligned_columns", "").isEmpty()) {
-        throw e;
-      }
-    }
-    // The files that were in the way may have been rewritten. The server finds that out when it checks the columns.
-    try (Transaction txn = Transaction.withLock(connection, table.lock(LockKind.LOCK_KIND_EXCLUSIVE).build())) {
-      new ColumnEdits(new ServerCatalog(connection).reload(table)).commit(txn);
-    }
-    return new Definition(connection.call(update, UpdateTableResponse.parser()).getTable());
+    return new Definition(connection.call(update.setName(table.name()), UpdateTableResponse.parser()).getTable());
   }
 
   private boolean updates() {

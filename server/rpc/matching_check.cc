@@ -1,0 +1,147 @@
+#include "server/rpc/matching_check.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "server/duties/table_facts.h"
+#include "server/state/catalog/property_checks.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/format/data_format.h"
+#include "storage/model/hive/rewrite_advice.h"
+#include "storage/model/hive/storage_properties.h"
+#include "storage/table/catalog/column_rules.h"
+#include "storage/table/column_mapping.h"
+#include "storage/table/scan_options.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::rpc {
+namespace {
+
+constexpr char kForceMatchingProperty[] = "skep.column.matching.force";
+
+ColumnMatching MatchingAfter(const TableRow& table,
+                             const Properties& set,
+                             const std::vector<std::string>& unset) {
+  Properties properties = table.properties;
+  for (const std::string& key : unset) properties.erase(key);
+  for (const auto& [key, value] : set) properties[key] = value;
+  return ColumnMatchingOf(table.format, properties);
+}
+
+// A clause that says what would go wrong with a file of these columns, or an empty string.
+std::string HarmOfMatching(const TableRow& table,
+                           const std::vector<Column>& stored,
+                           ColumnMatching matching) {
+  const std::vector<Column>& columns = table.schema.columns;
+  const auto before = table::ColumnMapping::Make(
+      stored, columns, columns, "", ColumnMatchingOf(table.format, table.properties));
+  if (!before.ok()) return "";  // choosing a matching is how to make it readable
+  const auto after = table::ColumnMapping::Make(stored, columns, columns, "", matching);
+  if (!after.ok()) return "`" + MetadataOf(after.status())["column"] + "` could not be matched";
+  const std::set<std::string> dropped = DroppedColumnsOf(table.properties);
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const std::string old_source = before->SourceOf(i), source = after->SourceOf(i);
+    // This is how Hive's users get back the values of a renamed column.
+    const bool recovers = old_source.empty() && !dropped.contains(source);
+    if (source == old_source || recovers) continue;
+    return source.empty() ? fmt::format("`{}` would lose its values", columns[i].name)
+                          : fmt::format("`{}` would get the values stored as `{}`",
+                                        columns[i].name,
+                                        Printable(source));
+  }
+  return "";
+}
+
+absl::Status RefuseMatching(const TableRow& table,
+                            const std::string& path,
+                            const std::string& harm) {
+  return table::CannotAlter(
+      table.name,
+      fmt::format(
+          "older files rely on how its columns are matched: in {}, {}. First {}. If the table "
+          "shows wrong "
+          "values now, do not rewrite it, but also set the property {} to true in this statement",
+          Printable(path),
+          harm,
+          AdviceToRewrite(table),
+          kForceMatchingProperty));
+}
+
+absl::Status CheckFilesMatch(fs::FileSystem& fs,
+                             const duties::TableFacts& facts,
+                             ColumnMatching matching) {
+  const TableRow& row = facts.table;
+  SKEP_ASSIGN_OR_RETURN(const table::ScanOptions options, table::ScanOptionsFor(row));
+  SKEP_ASSIGN_OR_RETURN(const auto format, format::MakeDataFormat(fs, row.format, row.properties));
+  const auto columns_of =
+      [&](const table::SourceFile& file) -> absl::StatusOr<std::vector<Column>> {
+    if (file.tail != nullptr) return table::ColumnsOfTail(*file.tail);
+    SKEP_ASSIGN_OR_RETURN(const auto reader, format->OpenReader(file.path, row.schema.columns));
+    return reader->columns();
+  };
+  const acid::Visibility visibility = duties::VisibilityOf(row, facts.txns);
+  for (const std::string& partition : facts.partitions) {
+    const std::string directory = PartitionDirectory(row.location, partition);
+    const auto scan = table::Scan::Open(fs, directory, facts.write_ids, visibility, options);
+    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), directory));
+    for (const table::ScanPiece& piece : (*scan)->pieces()) {
+      SKEP_ASSIGN_OR_RETURN(const std::vector<Column> stored, columns_of(piece.file));
+      const std::string harm = HarmOfMatching(row, stored, matching);
+      if (!harm.empty()) return RefuseMatching(row, piece.file.path, harm);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+bool TakeForcedMatching(Properties& set) {
+  const bool forced = IsTrue(set, kForceMatchingProperty);
+  std::erase_if(set, [](const auto& one) {
+    return AsciiEqualsIgnoreCase(one.first, kForceMatchingProperty);
+  });
+  return forced;
+}
+
+bool ChangesMatching(const TableRow* table,
+                     const Properties& set,
+                     const std::vector<std::string>& unset) {
+  return table != nullptr && IsTransactional(table->kind) && table->format != FileFormat::kText &&
+         table->format != FileFormat::kOther &&
+         MatchingAfter(*table, set, unset) != ColumnMatchingOf(table->format, table->properties);
+}
+
+absl::Status RunIfFilesMatch(const Dependencies& dependencies,
+                             Context& context,
+                             const TableName& table,
+                             const Properties& set,
+                             const std::vector<std::string>& unset,
+                             StateCommand command,
+                             std::function<void(Ticket&)> reply) {
+  SKEP_ASSIGN_OR_RETURN(duties::TableFacts facts, duties::ReadTableFacts(context.state, table, ""));
+  // A misspelled value would be judged as the default.
+  SKEP_RETURN_IF_ERROR(state::WithProperties(facts.table, set, unset).status());
+  const auto apply = [checked = facts.table, command = std::move(command)](
+                         state::State& state, state::Now now, state::Unit& unit) {
+    const TableRow* const row = state.catalog().FindTable(checked.name);
+    if (row != nullptr && (row->id != checked.id || row->schema != checked.schema))
+      return table::CannotAlter(checked.name, "another client has just altered it; try again");
+    return command(state, now, unit);
+  };
+  const ColumnMatching matching = MatchingAfter(facts.table, set, unset);
+  LookThenRun(
+      dependencies,
+      context,
+      [&fs = dependencies.fs, facts = std::move(facts), matching] {
+        return CheckFilesMatch(fs, facts, matching);
+      },
+      apply,
+      std::move(reply));
+  return absl::OkStatus();
+}
+
+}  // namespace skep::rpc
