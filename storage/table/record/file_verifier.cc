@@ -56,7 +56,7 @@ absl::StatusOr<FileVerifier> FileVerifier::Open(fs::FileSystem& fs, const FileTo
 
 absl::Status FileVerifier::OpenOrc(fs::FileSystem& fs, const FileToVerify& file) {
   SKEP_ASSIGN_OR_RETURN(auto opened, fs.OpenForRead(file.path));
-  const auto reader = orc::OpenReader(std::move(opened), {.logical_length = file.size});
+  auto reader = orc::OpenReader(std::move(opened), {.logical_length = file.size});
   if (!reader.ok()) {
     const bool unfinished = file.may_grow && !IsChecksumMismatch(reader.status()) &&
                             ReasonOf(reader.status()) == ErrorReason::kCorruptFile;
@@ -64,22 +64,28 @@ absl::Status FileVerifier::OpenOrc(fs::FileSystem& fs, const FileToVerify& file)
   }
   const orc::Tail& tail = (*reader)->tail();
   expected_ = tail.checksum;
-  std::vector<size_t> undecoded;
+  if (tail.rows == 0) return absl::OkStatus();
   for (size_t i = 0; i < tail.stripes.size(); ++i) {
-    if (!tail.checksum || tail.stripes[i].undecoded) undecoded.push_back(i);
+    if (!tail.checksum || tail.stripes[i].undecoded) undecoded_.push_back(i);
   }
-  if (undecoded.empty() || tail.rows == 0) return absl::OkStatus();
   bytes_per_row_ = static_cast<double>(file.size) / static_cast<double>(tail.rows);
-  SKEP_ASSIGN_OR_RETURN(
-      rows_, (*reader)->Read({.stripes = undecoded, .acid_runs = true, .dictionaries = true}));
+  reader_ = *std::move(reader);
   return absl::OkStatus();
 }
 
 absl::StatusOr<int64_t> FileVerifier::Step() {
   constexpr int64_t kStepBytes = 1 << 20;
-  if (rows_ != nullptr) {
+  if (!undecoded_.empty()) {
+    if (rows_ == nullptr) {
+      const std::vector<size_t> stripes = {undecoded_.front()};
+      SKEP_ASSIGN_OR_RETURN(
+          rows_, reader_->Read({.stripes = stripes, .acid_runs = true, .dictionaries = true}));
+    }
     SKEP_ASSIGN_OR_RETURN(const int64_t rows, DecodeBatch(*rows_));
-    if (rows == 0) rows_.reset();
+    if (rows == 0) {
+      rows_.reset();
+      undecoded_.pop_front();
+    }
     return static_cast<int64_t>(
         std::min(static_cast<double>(rows) * bytes_per_row_, static_cast<double>(size_)));
   }

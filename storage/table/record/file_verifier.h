@@ -3,6 +3,7 @@
 // Reads a data file whole to learn whether it is intact.
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -42,7 +43,7 @@ class FileVerifier {
 
   // Reads about a megabyte, and returns how much.
   absl::StatusOr<int64_t> Step();
-  bool done() const { return rows_ == nullptr && position_ == size_; }
+  bool done() const { return undecoded_.empty() && position_ == size_; }
   // Once it is done.
   uint32_t checksum() const { return checksum_; }
 
@@ -50,7 +51,9 @@ class FileVerifier {
   absl::Status OpenOrc(fs::FileSystem& fs, const FileToVerify& file);
 
   std::unique_ptr<fs::RandomAccessFile> file_;
-  std::unique_ptr<orc::BatchStream> rows_;  // while the file is being decoded
+  std::unique_ptr<orc::Reader> reader_;
+  std::deque<size_t> undecoded_;  // stripes; a refused value ends the decoding of only one
+  std::unique_ptr<orc::BatchStream> rows_;  // of the first of those
   double bytes_per_row_ = 0;
   int64_t size_ = 0;
   int64_t position_ = 0;
