@@ -189,7 +189,7 @@ void FindScrubBehind(const Overview& o, Findings& found) {
                    FormatBytes(scrub.due_bytes),
                    FormatSpan(needed),
                    FormatSpan(scrub.overdue)),
-       "raise scrub.max_rate or scrub.interval, and search skepd's log for scrub.unreadable"});
+       "raise scrub.rate or scrub.interval, and search skepd's log for scrub.unreadable"});
 }
 
 void FindLongTransaction(const Overview& o, Findings& found) {
