@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -95,6 +96,14 @@ class FileSystem {
   virtual absl::Status RenameNoReplace(const std::string& from, const std::string& to) = 0;
   // Has an object store copy a file without sending it here. Replaces `to`.
   virtual absl::Status CopyObject(const std::string& from, const std::string& /*to*/) {
+    return absl::UnimplementedError(from + " is not in an object store");
+  }
+  // The same in two steps: `to`, which must be new, appears only when the result is closed. That
+  // takes little time. An error of `poll` ends the copying.
+  virtual absl::StatusOr<std::unique_ptr<WritableFile>> PrepareCopy(
+      const std::string& from,
+      const std::string& /*to*/,
+      const std::function<absl::Status()>& /*poll*/) {
     return absl::UnimplementedError(from + " is not in an object store");
   }
   virtual absl::Status RemoveFile(const std::string& path) = 0;  // absent: OK

@@ -14,12 +14,16 @@ Result ForwardingFileSystem::Forward(Method<Result> method, const std::string& p
   return (route.fs->*method)(route.path);
 }
 
-absl::Status ForwardingFileSystem::Forward(TwoPathMethod method,
-                                           const std::string& from,
-                                           const std::string& to) {
+template <class Result, class... Rest>
+Result ForwardingFileSystem::Forward(Result (FileSystem::*method)(const std::string&,
+                                                                  const std::string&,
+                                                                  const Rest&...),
+                                     const std::string& from,
+                                     const std::string& to,
+                                     const Rest&... rest) {
   SKEP_ASSIGN_OR_RETURN(const Route source, RouteOf(from));
   SKEP_ASSIGN_OR_RETURN(const Route target, RouteOf(to));
-  if (source.fs == target.fs) return (source.fs->*method)(source.path, target.path);
+  if (source.fs == target.fs) return (source.fs->*method)(source.path, target.path, rest...);
   return MakeError(ErrorReason::kStorageUnwritable,
                    fmt::format("cannot move {} to {}; choose a destination on the same filesystem",
                                PrintableLocation(from),
@@ -76,6 +80,13 @@ absl::Status ForwardingFileSystem::CopyObject(const std::string& from, const std
   SKEP_RETURN_IF_ERROR(CheckUse(from, PathUse::kRead));
   SKEP_RETURN_IF_ERROR(CheckUse(to, PathUse::kChange));
   return Forward(&FileSystem::CopyObject, from, to);
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> ForwardingFileSystem::PrepareCopy(
+    const std::string& from, const std::string& to, const std::function<absl::Status()>& poll) {
+  SKEP_RETURN_IF_ERROR(CheckUse(from, PathUse::kRead));
+  SKEP_RETURN_IF_ERROR(CheckUse(to, PathUse::kChange));
+  return Forward(&FileSystem::PrepareCopy, from, to, poll);
 }
 
 absl::Status ForwardingFileSystem::RemoveFile(const std::string& path) {

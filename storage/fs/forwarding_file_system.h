@@ -32,6 +32,10 @@ class ForwardingFileSystem : public FileSystem {
   absl::Status CreateDirectories(const std::string& dir) override;
   absl::Status RenameNoReplace(const std::string& from, const std::string& to) override;
   absl::Status CopyObject(const std::string& from, const std::string& to) override;
+  absl::StatusOr<std::unique_ptr<WritableFile>> PrepareCopy(
+      const std::string& from,
+      const std::string& to,
+      const std::function<absl::Status()>& poll) override;
   absl::Status RemoveFile(const std::string& path) override;
   absl::Status RemoveTree(const std::string& path) override;
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
@@ -50,11 +54,16 @@ class ForwardingFileSystem : public FileSystem {
  private:
   template <class Result>
   using Method = Result (FileSystem::*)(const std::string&);
-  using TwoPathMethod = absl::Status (FileSystem::*)(const std::string&, const std::string&);
 
   template <class Result>
   Result Forward(Method<Result> method, const std::string& path);
-  absl::Status Forward(TwoPathMethod method, const std::string& from, const std::string& to);
+  template <class Result, class... Rest>
+  Result Forward(Result (FileSystem::*method)(const std::string&,
+                                              const std::string&,
+                                              const Rest&...),
+                 const std::string& from,
+                 const std::string& to,
+                 const Rest&... rest);
   template <class Result>
   Result Read(Method<Result> read, const std::string& path);
   absl::Status Remove(Method<absl::Status> remove, const std::string& path);

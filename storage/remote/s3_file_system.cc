@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/fs/copy_file.h"
 #include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_file_system.h"
 #include "storage/remote/s3_objects.h"
@@ -13,7 +12,7 @@
 namespace skep::fs::remote {
 namespace {
 
-constexpr int64_t kMaxServerCopyBytes = 5'000'000'000;
+constexpr int64_t kMaxSingleCopyBytes = 5'000'000'000;
 
 // The credentials may be limited to a prefix. So no operation fails merely because it may not see
 // the bucket, or a directory above the one that it works on.
@@ -79,6 +78,16 @@ class S3 final : public RemoteFileSystem {
   absl::Status CopyObject(const std::string& from, const std::string& to) override {
     SKEP_ASSIGN_OR_RETURN(const S3Object source, HeadS3Object(*client_, {"copy", from}));
     return Copy(source.info, from, to);
+  }
+
+  absl::StatusOr<std::unique_ptr<WritableFile>> PrepareCopy(
+      const std::string& from,
+      const std::string& to,
+      const std::function<absl::Status()>& poll) override {
+    SKEP_ASSIGN_OR_RETURN(
+        auto upload,
+        StartS3Copy(*client_, from, to, [this, to] { return CheckNameIsFree(to); }, poll));
+    return MakeUploadedFile(to, std::move(upload));
   }
 
   absl::Status RemoveFile(const std::string& path) override {
@@ -194,8 +203,10 @@ class S3 final : public RemoteFileSystem {
   absl::Status Copy(const FileInfo& source, const std::string& from, const std::string& to) {
     const Operation operation{"copy to", to, Access::kWrite};
     if (source.kind == EntryKind::kFile) {
-      if (source.size > kMaxServerCopyBytes) return CopyFile(*this, from, to);
-      return CopyS3Object(*client_, from, operation);
+      if (source.size <= kMaxSingleCopyBytes) return CopyS3Object(*client_, from, operation);
+      const auto go_on = [] { return absl::OkStatus(); };
+      SKEP_ASSIGN_OR_RETURN(const auto upload, StartS3Copy(*client_, from, to, go_on, go_on));
+      return upload->Finish("");
     }
     SKEP_ASSIGN_OR_RETURN(const auto children, ListChildren({"list", from}));
     SKEP_RETURN_IF_ERROR(PutMarker(operation));

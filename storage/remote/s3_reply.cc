@@ -77,4 +77,11 @@ std::optional<std::string> ParseS3UploadId(std::string_view body) {
   return id;
 }
 
+std::optional<std::string> ParseS3CopiedPart(std::string_view body) {
+  pugi::xml_document document;
+  std::string etag = LoadXml(document, body).child_value("ETag");
+  if (etag.empty()) return std::nullopt;
+  return etag;
+}
+
 }  // namespace skep::fs::remote

@@ -49,5 +49,7 @@ std::optional<S3UploadListing> ParseS3UploadListing(std::string_view body);
 
 // Of CreateMultipartUpload.
 std::optional<std::string> ParseS3UploadId(std::string_view body);
+// The ETag in a reply to UploadPartCopy.
+std::optional<std::string> ParseS3CopiedPart(std::string_view body);
 
 }  // namespace skep::fs::remote

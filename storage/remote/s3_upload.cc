@@ -1,10 +1,12 @@
 #include "storage/remote/s3_upload.h"
 
+#include <algorithm>
 #include <deque>
 #include <future>
 #include <sstream>
 #include <utility>
 
+#include <fmt/format.h>
 #include <pugixml.hpp>
 
 #include "storage/base/log.h"
@@ -16,6 +18,8 @@ namespace skep::fs::remote {
 namespace {
 
 constexpr size_t kMaxPartsInFlight = 4;
+constexpr int64_t kMaxParts = 10'000;
+constexpr int64_t kMinCopiedPartBytes = 64 << 20;
 
 void LogIfUploadIsLeft(const std::string& path, const absl::Status& status) {
   if (status.ok() || absl::IsNotFound(status)) return;
@@ -36,13 +40,35 @@ class S3Upload final : public Upload {
     LogIfUploadIsLeft(operation_.path, client_.Send(UploadRequest("DELETE")).status());
   }
 
+  size_t part_bytes() const override { return S3PartBytes(size_); }
+
   absl::Status Send(std::string part) override {
-    if (id_.empty()) SKEP_RETURN_IF_ERROR(Begin());
-    if (in_flight_.size() == kMaxPartsInFlight) SKEP_RETURN_IF_ERROR(AwaitPart());
+    // Large parts go one at a time, to save memory.
+    const size_t limit = part.size() > kUploadPartBytes ? 1 : kMaxPartsInFlight;
+    SKEP_ASSIGN_OR_RETURN(const size_t number, NextPartNumber(limit));
     size_ += std::ssize(part);
-    const size_t number = etags_.size() + in_flight_.size() + 1;
     in_flight_.push_back(
         std::async(std::launch::async, &S3Upload::PutPart, this, number, std::move(part)));
+    return absl::OkStatus();
+  }
+
+  absl::Status CopyFrom(const std::string& from, const std::function<absl::Status()>& poll) {
+    SKEP_ASSIGN_OR_RETURN(const S3Object source, HeadS3Object(client_, {"copy", from}));
+    if (encryption_.empty()) encryption_ = source.encryption;
+    const int64_t total = source.info.size;
+    const int64_t part = std::max(kMinCopiedPartBytes, total / kMaxParts + 1);
+    while (size_ < total) {
+      SKEP_RETURN_IF_ERROR(poll());
+      SKEP_ASSIGN_OR_RETURN(const size_t number, NextPartNumber(kMaxPartsInFlight));
+      const int64_t first = std::exchange(size_, std::min(total, size_ + part));
+      S3Fields headers = {{"x-amz-copy-source", UrlEncode(S3Path(from), "/")}};
+      // S3 refuses a range of a small object.
+      if (total > part)
+        headers["x-amz-copy-source-range"] = fmt::format("bytes={}-{}", first, size_ - 1);
+      in_flight_.push_back(
+          std::async(std::launch::async, &S3Upload::CopyPart, this, number, std::move(headers)));
+    }
+    while (!in_flight_.empty()) SKEP_RETURN_IF_ERROR(AwaitPart());
     return absl::OkStatus();
   }
 
@@ -69,7 +95,7 @@ class S3Upload final : public Upload {
     S3Request request{.operation = operation_,
                       .method = method,
                       .key = S3Key(operation_.path),
-                      .headers = client_.settings().encryption};
+                      .headers = encryption_};
     request.headers["content-type"] = "application/octet-stream";
     return request;
   }
@@ -100,6 +126,24 @@ class S3Upload final : public Upload {
     return reply.Header("etag");
   }
 
+  // Likewise.
+  absl::StatusOr<std::string> CopyPart(size_t number, const S3Fields& headers) const {
+    S3Request request = UploadRequest("PUT");
+    request.query["partNumber"] = std::to_string(number);
+    request.headers = headers;
+    request.result = "CopyPartResult";
+    SKEP_ASSIGN_OR_RETURN(const HttpResponse reply, client_.Send(request));
+    if (auto etag = ParseS3CopiedPart(reply.body)) return *std::move(etag);
+    return RemoteError(Failure::kOther, operation_, "the reply has no ETag; try again");
+  }
+
+  // Waits until fewer than `limit` parts are in flight.
+  absl::StatusOr<size_t> NextPartNumber(size_t limit) {
+    if (id_.empty()) SKEP_RETURN_IF_ERROR(Begin());
+    while (in_flight_.size() >= limit) SKEP_RETURN_IF_ERROR(AwaitPart());
+    return etags_.size() + in_flight_.size() + 1;
+  }
+
   absl::Status AwaitPart() {
     const absl::StatusOr<std::string> etag = in_flight_.front().get();
     in_flight_.pop_front();
@@ -127,6 +171,7 @@ class S3Upload final : public Upload {
   S3Client& client_;
   const Operation operation_;
   const std::function<absl::Status()> may_publish_;
+  S3Fields encryption_ = client_.settings().encryption;
   std::string id_;  // of the multipart upload, while there is one
   int64_t size_ = 0;
   std::vector<std::string> etags_;  // of the parts before those in flight
@@ -162,6 +207,21 @@ std::unique_ptr<Upload> StartS3Upload(S3Client& client,
                                       std::string path,
                                       std::function<absl::Status()> may_publish) {
   return std::make_unique<S3Upload>(client, std::move(path), std::move(may_publish));
+}
+
+absl::StatusOr<std::unique_ptr<Upload>> StartS3Copy(S3Client& client,
+                                                    const std::string& from,
+                                                    std::string path,
+                                                    std::function<absl::Status()> may_publish,
+                                                    const std::function<absl::Status()>& poll) {
+  auto upload = std::make_unique<S3Upload>(client, std::move(path), std::move(may_publish));
+  SKEP_RETURN_IF_ERROR(upload->CopyFrom(from, poll));
+  return upload;
+}
+
+size_t S3PartBytes(int64_t sent) {
+  const auto bytes = static_cast<size_t>(sent);
+  return bytes < kMaxParts / 2 * kUploadPartBytes ? kUploadPartBytes : bytes / 1050;
 }
 
 void AbortS3Uploads(S3Client& client, const std::string& dir) {

@@ -15,6 +15,18 @@ std::unique_ptr<Upload> StartS3Upload(S3Client& client,
                                       std::string path,
                                       std::function<absl::Status()> may_publish);
 
+// The same for a copy of `from`, whose parts the server has copied on return. It is encrypted as by
+// CopyS3Object.
+absl::StatusOr<std::unique_ptr<Upload>> StartS3Copy(S3Client& client,
+                                                    const std::string& from,
+                                                    std::string path,
+                                                    std::function<absl::Status()> may_publish,
+                                                    const std::function<absl::Status()>& poll);
+
+// The size of the part that follows `sent` bytes. S3 allows 10,000 parts, so those of a file of
+// over 50 GB grow with it.
+size_t S3PartBytes(int64_t sent);
+
 // Aborts the unfinished multipart uploads below `dir`. A failure is only logged, because such
 // uploads take space but are never read.
 void AbortS3Uploads(S3Client& client, const std::string& dir);

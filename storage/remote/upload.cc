@@ -53,12 +53,12 @@ class UploadedFile final : public WritableFile {
   template <typename Fill>
   absl::Status Add(int64_t length, const Fill& fill) {
     for (int64_t done = 0; done < length && status_.ok();) {
-      const size_t count =
-          std::min(static_cast<size_t>(length - done), kUploadPartBytes - part_.size());
-      if (part_.size() + count > kUploadPartBytes / 4) part_.reserve(kUploadPartBytes);
+      const size_t full = upload_->part_bytes();
+      const size_t count = std::min(static_cast<size_t>(length - done), full - part_.size());
+      if (part_.size() + count > full / 4) part_.reserve(full);
       status_ = fill(done, count);
       done += static_cast<int64_t>(count);
-      if (status_.ok() && part_.size() == kUploadPartBytes) SendPart();
+      if (status_.ok() && part_.size() == full) SendPart();
     }
     if (status_.ok()) size_ += length;
     return status_;

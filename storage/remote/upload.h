@@ -7,7 +7,7 @@
 
 namespace skep::fs::remote {
 
-// S3 allows 10,000 parts of at least 5 MiB.
+// S3 needs parts of at least 5 MiB.
 inline constexpr size_t kUploadPartBytes = 10 << 20;
 
 // The transfer of one new file. If it is destroyed before Finish has succeeded, it removes what it
@@ -15,7 +15,9 @@ inline constexpr size_t kUploadPartBytes = 10 << 20;
 class Upload {
  public:
   virtual ~Upload() = default;
-  // Takes kUploadPartBytes. May return before they are sent, but limits how many parts are waiting.
+  // The size of the next part.
+  virtual size_t part_bytes() const { return kUploadPartBytes; }
+  // Takes part_bytes(). May return before they are sent, but limits how many parts are waiting.
   virtual absl::Status Send(std::string part) = 0;
   // Takes the remaining bytes, if any. On OK the file is complete and durable.
   virtual absl::Status Finish(std::string rest) = 0;

@@ -221,6 +221,20 @@ TEST_F(Conformance, FileOfExactlyOnePart) {
   EXPECT_TRUE(Get("file").value_or("") == bytes);
 }
 
+TEST_F(Conformance, APreparedCopyAppearsWhenItIsClosed) {
+  const auto go_on = [] { return absl::OkStatus(); };
+  for (const size_t size : {0, 5, 65 << 20}) {
+    const std::string name = std::to_string(size), bytes = Pattern(size);
+    Put(name, bytes);
+    auto copy = fs_.PrepareCopy(At(name), At(name + "copy"), go_on);
+    ASSERT_EQ(copy.ok(), IsObjectStore(At(name))) << copy.status();
+    if (!copy.ok()) return;
+    EXPECT_FALSE(Get(name + "copy").ok());
+    ASSERT_THAT((*copy)->Close(), IsOk());
+    EXPECT_TRUE(Get(name + "copy").value_or("none") == bytes);
+  }
+}
+
 TEST_F(Conformance, ReadingPastTheEndIsCorruption) {
   Put("file", "12345");
   SKEP_ASSERT_OK_AND_ASSIGN(const auto file, fs_.OpenForRead(At("file")));

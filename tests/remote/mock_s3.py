@@ -37,6 +37,10 @@ def encryption_of(request: Request) -> dict[str, str]:
     return {name: request.headers[name] for name in (ALGORITHM, KMS_KEY) if name in request.headers}
 
 
+def source_of(request: Request) -> str:
+    return unquote(request.headers["x-amz-copy-source"]).lstrip("/").partition("/")[2]
+
+
 def creates_object(request: Request) -> bool:
     return (request.method, "uploads" in request.query, "uploadId" in request.query) in (
         ("PUT", False, False), ("POST", True, False))
@@ -136,11 +140,26 @@ class MockS3(MockServer):
         if "x-amz-copy-source" not in request.headers:
             self.objects[key] = request.body, time.time()
             return Reply(headers=ETAG)
-        source = unquote(request.headers["x-amz-copy-source"]).lstrip("/").partition("/")[2]
-        if source not in self.objects:
+        if (source := source_of(request)) not in self.objects:
             return s3_error(404, "NoSuchKey")
         self.objects[key] = self.objects[source][0], time.time()
         return document("CopyObjectResult", **ETAG)
+
+    def put_part(self, request: Request, parts: dict[int, bytes]) -> Reply:
+        number = int(request.query["partNumber"])
+        if "x-amz-copy-source" not in request.headers:
+            parts[number] = request.body
+            return Reply(headers=ETAG)
+        if (source := source_of(request)) not in self.objects:
+            return s3_error(404, "NoSuchKey")
+        data = self.objects[source][0]
+        if wanted := request.headers.get("x-amz-copy-source-range"):
+            first, last = map(int, wanted.removeprefix("bytes=").split("-"))
+            if len(data) <= 5 << 20 or last >= len(data):
+                return s3_error(400, "InvalidRequest", "the source is not supported as a byte-range copy source")
+            data = data[first : last + 1]
+        parts[number] = data
+        return document("CopyPartResult", **ETAG)  # the ETag is in no header
 
     def serve_upload(self, request: Request, key: str) -> Reply:
         if request.method == "GET":
@@ -155,8 +174,7 @@ class MockS3(MockServer):
         if upload not in self.uploads:
             return s3_error(404, "NoSuchUpload")
         if request.method == "PUT":
-            self.uploads[upload][1][int(request.query["partNumber"])] = request.body
-            return Reply(headers=ETAG)
+            return self.put_part(request, self.uploads[upload][1])
         parts = self.uploads.pop(upload)[1]
         if request.method == "DELETE":
             return Reply(204)

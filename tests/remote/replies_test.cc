@@ -5,6 +5,7 @@
 
 #include "storage/remote/s3_reply.h"
 #include "storage/remote/s3_signature.h"
+#include "storage/remote/s3_upload.h"
 #include "storage/remote/webhdfs_reply.h"
 
 namespace skep::fs::remote {
@@ -120,6 +121,16 @@ TEST(WebHdfsReply, ExceptionsTokensAndStates) {
   EXPECT_EQ(ParseNameNodeState(R"({"beans":[{"State":"observer"}]})"), "observer");
   EXPECT_EQ(ParseNameNodeState(R"({"beans":[]})"), "");
   EXPECT_FALSE(ParseNameNodeState("<html>"));
+}
+
+TEST(S3PartBytes, FitTheLargestObjectIntoTheLimitsOfS3) {
+  int parts = 0;
+  for (int64_t sent = 0; sent < int64_t{5} << 40; ++parts) {
+    const auto bytes = static_cast<int64_t>(remote::S3PartBytes(sent));
+    ASSERT_TRUE(bytes >= 5 << 20 && bytes <= int64_t{5} << 30) << sent;
+    sent += bytes;
+  }
+  EXPECT_LE(parts, 10'000);
 }
 
 }  // namespace
