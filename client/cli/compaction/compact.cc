@@ -275,7 +275,7 @@ class Compaction {
       if (queued.decided()) continue;
       line += " · " + std::to_string(queued.reply().compaction_id()) + " " +
               LowerWords(EnumWord(queued.last().state()));
-      const std::string percent = PercentDone(queued.last().bytes());
+      const std::string percent = PercentAndTimeLeft(queued.last(), run_.io().clock.Now());
       if (!percent.empty()) line += " " + percent;
       break;
     }

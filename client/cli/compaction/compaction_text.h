@@ -4,12 +4,17 @@
 
 #include <string>
 
+#include "storage/base/clock.h"
+
 #include "proto/skep/v1/compaction.pb.h"
 
 namespace skep::cli {
 
 // "42%"
 std::string PercentDone(const v1::CompactionBytes& bytes);
+
+// "42%, 3m left" for one that has run for a while, and otherwise as PercentDone.
+std::string PercentAndTimeLeft(const v1::Compaction& compaction, Timestamp now);
 
 // ", 1.5 MB copied, 20 KB rewritten"
 std::string BytesClause(const v1::CompactionBytes& bytes);

@@ -48,6 +48,7 @@ Listing MakeCompactions(const v1::ListCompactionsResponse& reply,
                         const TimeCells& times,
                         Timestamp now,
                         Output output) {
+  const bool for_programs = output == Output::kCsv || output == Output::kTsv;
   Listing listing;
   listing.columns = {{"ID", false, true},
                      {"TABLE"},
@@ -89,12 +90,12 @@ Listing MakeCompactions(const v1::ListCompactionsResponse& reply,
                             times.ShowDue(compaction.next_clean_time()),
                             WhyCell(compaction),
                             compaction.pool(),
-                            PercentDone(bytes),
+                            for_programs ? PercentDone(bytes) : PercentAndTimeLeft(compaction, now),
                             reported ? times.ShowBytes(bytes.copied()) : "",
                             reported ? times.ShowBytes(bytes.rewritten()) : ""});
   }
   // Programs find WHY by its position; for people the long text goes last.
-  if (output == Output::kCsv || output == Output::kTsv) return listing;
+  if (for_programs) return listing;
   const auto why =
       std::ranges::find(listing.columns, "WHY", &Listing::Column::title) - listing.columns.begin();
   const auto move_last = [why](auto& cells) {
