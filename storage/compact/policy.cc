@@ -45,6 +45,11 @@ absl::StatusOr<Thresholds> ThresholdsOf(const Properties& properties, const Thre
   return thresholds;
 }
 
+bool HasThresholds(const Properties& properties) {
+  return !PropertyIgnoreCase(properties, kPctProperty).empty() ||
+         !PropertyIgnoreCase(properties, kNumProperty).empty();
+}
+
 bool AutoCompactionIsOff(const Properties& properties) {
   return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(properties, kNoAutoCompaction)),
                                "true");

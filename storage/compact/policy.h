@@ -27,6 +27,9 @@ struct Thresholds {
 // property.
 absl::StatusOr<Thresholds> ThresholdsOf(const Properties& properties, const Thresholds& defaults);
 
+// Whether the table has either of those properties.
+bool HasThresholds(const Properties& properties);
+
 // NO_AUTO_COMPACTION=true, key and value in any case (IN-9). Requests of people are not bound by it
 //
 bool AutoCompactionIsOff(const Properties& properties);

@@ -47,6 +47,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "metastore": on_system_python("metastore/metastore", "postgres"),
         "endpoint": on_system_python("metastore/endpoint"),
         "failover": on_system_python("metastore/failover"),
+        "policy": program("policy/policy"),
         "scan": program("scan/scan"),
         **{name: program(f"orc/{name}") for name in ("orc", "orc_write", "orc_memory")},
         **{name: program("rpc/core", "--only", name)
