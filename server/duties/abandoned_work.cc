@@ -9,14 +9,18 @@
 
 namespace skep::duties {
 
-bool RemoveAbandonedWork(fs::FileSystem& fs, const std::string& dir, const TxnSnapshot& txns) {
+bool RemoveAbandonedWork(fs::FileSystem& fs,
+                         const std::string& dir,
+                         const TxnSnapshot& txns,
+                         TxnId spared) {
   const absl::StatusOr<std::vector<fs::DirEntry>> entries = fs.List(dir);
   if (!entries.ok()) return absl::IsNotFound(entries.status());
   std::vector<TxnId> ended;
   bool running = false;
   for (const fs::DirEntry& entry : *entries) {
     const std::optional<TxnId> txn = acid::ParseCompactorTempDirName(entry.name);
-    if (txn && txn->value() <= txns.ids.high && !txns.ids.IsOpen(txn->value())) {
+    if (txn && (*txn != spared || spared.is_none()) && txn->value() <= txns.ids.high &&
+        !txns.ids.IsOpen(txn->value())) {
       ended.push_back(*txn);
     } else {
       running |= txn.has_value();

@@ -233,7 +233,8 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
                                    facts.table.write_ids,
                                    VisibilityOf(table, facts.table.txns),
                                    rules,
-                                   now));
+                                   now,
+                                   facts.table.naming));
     } else {
       entry.outlook.decision.reason = "Skep does not compact it";
     }

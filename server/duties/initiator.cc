@@ -8,6 +8,7 @@
 #include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::duties {
 namespace {
@@ -66,7 +67,7 @@ void Initiator::Enqueue(Candidate candidate) {
 }
 
 void Initiator::NextCandidate() {
-  if (todo_.empty() || left_in_pass_ == 0 || stopping()) return Finish(absl::OkStatus());
+  if (todo_.empty() || left_in_pass_ == 0 || stopping()) return RequestNext();
   --left_in_pass_;
   const Candidate candidate = std::move(todo_.front());
   todo_.pop_front();
@@ -119,7 +120,8 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
                                                  facts.view.write_ids,
                                                  VisibilityOf(table, facts.view.txns),
                                                  options_.rules,
-                                                 clock_.Now());
+                                                 clock_.Now(),
+                                                 facts.view.naming);
   if (!outlook.ok()) {
     Fail(candidate, table.name, outlook.status());
     return NoteNotInitiated(candidate, table.name, MessageOf(outlook.status()));
@@ -130,6 +132,8 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   if (outlook->decision.type) {
     command.type = *outlook->decision.type;
     command.reason = outlook->decision.reason;
+    if (command.type == CompactionType::kMinor && outlook->after_write_id > 0)
+      command.properties[kMergeAfterProperty] = std::to_string(outlook->after_write_id);
   } else if (const CompactionRow* failed = FindRetry(facts.of_object)) {
     command.type = failed->type;
     command.pool = failed->pool;
@@ -137,10 +141,17 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   } else {
     return NextCandidate();
   }
-  Request(candidate, command);
+  const double cost =
+      static_cast<double>(outlook->facts.delta_count) * static_cast<double>(facts.view.reads + 1);
+  by_cost_.emplace(cost, std::pair(candidate, std::move(command)));
+  NextCandidate();
 }
 
-void Initiator::Request(const Candidate& candidate, const state::EnqueueCompaction& command) {
+void Initiator::RequestNext() {
+  if (by_cost_.empty() || stopping()) return Finish(absl::OkStatus());
+  const auto next = by_cost_.extract(by_cost_.begin());
+  const Candidate& candidate = next.mapped().first;
+  const state::EnqueueCompaction& command = next.mapped().second;
   Ask<state::EnqueuedCompaction>(
       [command](state::State& state, state::Now now, state::Unit& unit) {
         return state.compactions().Enqueue(command, now, unit);
@@ -161,7 +172,7 @@ void Initiator::Request(const Candidate& candidate, const state::EnqueueCompacti
                {"type", CompactionTypeName(command.type)},
                {"reason", command.reason}});
         }
-        NextCandidate();
+        RequestNext();
       });
 }
 
@@ -202,6 +213,7 @@ void Initiator::Fail(const Candidate& candidate,
 }
 
 void Initiator::Finish(absl::Status status) {
+  for (auto& [cost, wanted] : std::exchange(by_cost_, {})) Enqueue(std::move(wanted.first));
   const auto next = todo_.empty() ? PassResult::Next::kRest : PassResult::Next::kGoOn;
   EndPass({std::move(status), next});
 }

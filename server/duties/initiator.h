@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -20,7 +21,8 @@ namespace skep::duties {
 //
 // A pass takes what was written since the pass before and what was put off until now; the first
 // pass after a load of the state takes every table and partition, since what was written before is
-// not known. One that fails is put off and the others go on.
+// not known. One that fails is put off and the others go on. At its end, a pass enqueues first what
+// costs readers most: the number of deltas times the reads of the table.
 //
 // Confined to the tasks of its executor, of which one runs at a time; Start, Wake, Stop and status
 // are thread-safe.
@@ -55,7 +57,7 @@ class Initiator final : public Duty {
   void Enqueue(Candidate candidate);
   void NextCandidate();
   void Consider(const Candidate& candidate, const Facts& facts);
-  void Request(const Candidate& candidate, const state::EnqueueCompaction& command);
+  void RequestNext();
   void NoteNotInitiated(const Candidate& candidate, const TableName& name, const std::string& why);
   void PutOff(const Candidate& candidate, Timestamp until);
   void Fail(const Candidate& candidate, const TableName& name, const absl::Status& status);
@@ -65,6 +67,7 @@ class Initiator final : public Duty {
 
   // Of the running pass.
   int64_t left_in_pass_ = 0;
+  std::multimap<double, std::pair<Candidate, state::EnqueueCompaction>, std::greater<>> by_cost_;
 
   CommitSeq seen_;  // everything up to here was taken
   std::deque<Candidate> todo_;

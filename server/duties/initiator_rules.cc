@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/table_facts.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/backoff.h"
 #include "storage/base/status_macros.h"
@@ -87,6 +88,24 @@ void WeighAborts(fs::FileSystem& fs,
   if (!outlook->facts.old_abort) outlook->recheck = oldest + rules.aborted_age;
 }
 
+compact::CostFacts CostFactsOf(fs::FileSystem& fs,
+                               const std::string& dir,
+                               const acid::Selection& selection,
+                               const compact::Sizes& sizes,
+                               OutputNaming naming,
+                               Timestamp now) {
+  // A time far in the future is as unknown as none.
+  const auto age_of = [&](const acid::AcidDir& one) {
+    const auto time = fs::DirectoryTime(fs, fs::JoinPath(dir, one.name.name));
+    return std::chrono::abs(now - time.value_or(Timestamp()));
+  };
+  compact::CostFacts cost{.groups = compact::GroupDeltas(selection, sizes),
+                          .quiet_for = age_of(selection.deltas.back()),
+                          .naming = NamingAt(dir, naming)};
+  if (selection.base) cost.base_age = age_of(*selection.base);
+  return cost;
+}
+
 }  // namespace
 
 const CompactionRow* FindRetry(std::span<const CompactionRow> of_object) {
@@ -128,7 +147,8 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                                const WriteIdSnapshot& write_ids,
                                const acid::Visibility& visibility,
                                const InitiatorRules& rules,
-                               Timestamp now) {
+                               Timestamp now,
+                               OutputNaming naming) {
   Outlook outlook;
   SKEP_ASSIGN_OR_RETURN(outlook.thresholds, compact::ThresholdsOf(properties, rules.thresholds));
   absl::StatusOr<acid::Listing> listing = table::ListDirectory(fs, dir);
@@ -151,6 +171,15 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
   });
   WeighAborts(fs, dir, *listing, write_ids.ForCompactor(), rules, now, &outlook);
   outlook.decision = compact::Decide(outlook.facts, outlook.thresholds);
+  if (rules.cost && !compact::HasThresholds(properties) &&
+      compact::WeighsCost(outlook.facts, *rules.cost)) {
+    const compact::CostDecision decision = compact::DecideByCost(
+        outlook.facts, CostFactsOf(fs, dir, selection, sizes, naming, now), *rules.cost);
+    outlook.decision = decision;
+    outlook.after_write_id = decision.after_write_id;
+    if (const auto delay = decision.recheck_in)
+      outlook.recheck = std::min(outlook.recheck.value_or(Timestamp::max()), now + *delay);
+  }
   if (misread && misread->waits_for == 0)
     outlook.decision = {CompactionType::kMajor, misread->cause};
   // The unused transactions of a batch end without changing the partition.

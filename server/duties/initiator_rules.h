@@ -13,6 +13,7 @@
 
 #include "storage/acid/selection.h"
 #include "storage/base/clock.h"
+#include "storage/compact/cost_policy.h"
 #include "storage/compact/policy.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/rows.h"
@@ -34,6 +35,7 @@ struct InitiatorRules {
   int64_t aborted_count = 1000;
   std::chrono::milliseconds aborted_age = std::chrono::hours(12);  // zero: off
   TrinoMode trino = {};
+  std::optional<compact::CostLimits> cost = {};  // unset: the thresholds hold at any size
 };
 
 // Why the initiator leaves an object alone.
@@ -58,7 +60,8 @@ struct Outlook {
   compact::ObjectFacts facts;
   compact::Thresholds thresholds;
   compact::Decision decision;
-  std::optional<Timestamp> recheck;  // when an aborted write becomes old enough to count
+  std::optional<Timestamp> recheck;  // when the decision may change without a write
+  int64_t after_write_id = 0;        // as in compact::CostDecision
 };
 
 // `write_ids` in any form: they are read as a compactor's. A directory that is not there
@@ -70,6 +73,7 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
                                const WriteIdSnapshot& write_ids,
                                const acid::Visibility& visibility,
                                const InitiatorRules& rules,
-                               Timestamp now);
+                               Timestamp now,
+                               OutputNaming naming = OutputNaming::kHive4);
 
 }  // namespace skep::duties

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 
@@ -53,6 +54,11 @@ acid::Visibility VisibilityOf(const TableRow& table, const TxnSnapshot& txns) {
   visibility.adopted_bound = table.adopted_txn_bound;
   visibility.adopted_aborted = table.adopted_aborted_txns;
   return visibility;
+}
+
+OutputNaming NamingAt(const std::string& location, OutputNaming naming) {
+  const bool can_rename = !fs::IsObjectStore(location);
+  return naming == OutputNaming::kTrino && can_rename ? OutputNaming::kHive3 : naming;
 }
 
 }  // namespace skep::duties

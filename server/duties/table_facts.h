@@ -27,4 +27,7 @@ absl::StatusOr<TableFacts> ReadTableFacts(const state::State& state,
 // How `_vN` directories of the table are judged under `txns`.
 acid::Visibility VisibilityOf(const TableRow& table, const TxnSnapshot& txns);
 
+// The names that a worker gives its outputs there.
+OutputNaming NamingAt(const std::string& location, OutputNaming naming);
+
 }  // namespace skep::duties

@@ -7,10 +7,12 @@
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
 #include "server/duties/checks/content_audit.h"
+#include "server/duties/reader_exclusion.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/checked_file_system.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/recorded_files.h"
@@ -25,6 +27,11 @@ constexpr std::string_view kStepPublished = "published";
 bool IsRefusal(const absl::Status& status) {
   const ErrorReason reason = ReasonOf(status);
   return reason == ErrorReason::kNotSupported || reason == ErrorReason::kLegacyLayout;
+}
+
+bool WillBeResumed(const absl::Status& error) {
+  return ReasonOf(error) == ErrorReason::kShuttingDown ||
+         (IsClaimLost(error) && MetadataOf(error)["state"] != "CANCELLED");
 }
 
 int64_t MillisecondsSince(const Clock& clock, MonoTime began) {
@@ -65,10 +72,7 @@ compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   request.kind = claimed.table.kind;
   request.format = claimed.table.format;
   request.bucketed = claimed.table.schema.bucketing.bucketed();
-  request.naming = claimed.naming;
-  if (request.naming == OutputNaming::kTrino && !fs::IsObjectStore(claimed.table.location)) {
-    request.naming = OutputNaming::kHive3;
-  }
+  request.naming = NamingAt(claimed.table.location, claimed.naming);
   request.rebalance_buckets = claimed.row.buckets;
   request.recorded = claimed.files.value_or(FileRecord());
   return request;
@@ -102,9 +106,10 @@ void Worker::Pass(Pacer::Finished finished) {
 absl::Status Worker::Progress(const CompactionBytes& bytes) {
   if (pacer_.stopping()) {
     return MakeError(ErrorReason::kShuttingDown,
-                     "the worker was stopped; another one will start over");
+                     "the worker was stopped; another one will take over");
   }
   SKEP_RETURN_IF_ERROR(refusal_);
+  bytes_ = bytes;
   return watch_->Beat(bytes);
 }
 
@@ -147,6 +152,17 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
     if (!VerifyFiles(listed, claimed).ok()) refusal_ = VerifyFiles(fs_, claimed);
   };
   request.at_step = options_.at_step;
+  request.exclude_readers = [this] {
+    return ExcludeReaders(
+        queue_, clock_, {row_.id, row_.claim, bytes_}, [this] { return Progress(bytes_); });
+  };
+  if (options_.min_checkpoint_bytes) {
+    request.id = row_.id;
+    request.min_checkpoint_bytes = *options_.min_checkpoint_bytes;
+    if (row_.claim > 1) request.earlier = compact::FindCheckpoint(fs_, request.directory, row_.id);
+    // This worker has stalled, and another has the claim.
+    if (request.earlier && request.earlier->txn >= row_.txn) request.earlier.reset();
+  }
   refusal_ = absl::OkStatus();
   damaged_ = false;
   damaged_file_.clear();
@@ -158,8 +174,13 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
        {"type", CompactionTypeName(row_.type)},
        {"txn_id", row_.txn.value()},
        {"highest_write_id", row_.highest_write_id.value()}});
-  RemoveAbandonedWork(fs_, request.directory, claimed.txns);
+  RemoveAbandonedWork(
+      fs_, request.directory, claimed.txns, request.earlier ? request.earlier->txn : TxnId());
   const absl::StatusOr<compact::CompactionResult> result = options_.merge(fs_, request);
+  if (!result.ok() && !request.id.is_none() && !WillBeResumed(result.status())) {
+    const std::string scratch = acid::CompactorTempDirName(row_.txn);
+    fs_.RemoveTree(fs::JoinPath(request.directory, scratch)).IgnoreError();  // or the sweeper will
+  }
   needs_write_id_ = compact::NeedsWriteId(result.status());
   if (refusal_.ok() && ReasonOf(result.status()) == ErrorReason::kCorruptFile) {
     // The record explains a file that is cut short better than its format can.
@@ -199,13 +220,18 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
        {"bytes_rewritten", result->bytes.rewritten},
        {"bytes_written", result->totals.bytes_written},
        {"took_ms", MillisecondsSince(clock_, began_)}});
+  // Listing thousands of files on S3 can take longer than the lease.
+  fs::CheckedFileSystem renewing(fs_, [&](const std::string&, fs::PathUse) {
+    watch_->Beat(result->bytes).IgnoreError();  // the publication finds out
+    return absl::OkStatus();
+  });
   publication_ = {.id = row_.id,
                   .claim = row_.claim,
                   .highest_write_id = result->plan.highest_write_id,
                   .bytes = result->bytes,
                   .nothing_to_do = result->plan.outcome != compact::PlanOutcome::kMerge,
                   .promoted = result->plan.type != row_.type,
-                  .files = ListOutputs(fs_, request, result->outputs),
+                  .files = ListOutputs(renewing, request, result->outputs),
                   .checksums = result->checksums};
   Publish(1);
 }

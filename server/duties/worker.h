@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +39,7 @@ class Worker {
     int publish_attempts = 10;
     std::string pool;  // empty: the default pool
     int threads = 1;   // per compaction; 0: one per core
+    std::optional<int64_t> min_checkpoint_bytes;  // unset: no compaction is resumed
     // For tests that kill or fail at a step of the job (compact::kStep…), and after "published".
     std::function<void(std::string_view)> at_step;
     // Does the work of one compaction; another one for the simulation, whose files are its own.
@@ -81,6 +83,7 @@ class Worker {
   Pacer::Finished finished_;
   CompactionRow row_;
   MonoTime began_{};
+  CompactionBytes bytes_;  // as last reported
   absl::Status refusal_;  // why the job must not go on
   bool damaged_ = false;  // the directory differs from the claim's record
   std::string damaged_file_;  // an input whose contents are wrong

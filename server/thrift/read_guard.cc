@@ -39,6 +39,22 @@ std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& tab
   return locks;
 }
 
+// The partitions on S3 with an interrupted compaction that the names in `locked` may stand for.
+std::set<std::string> InterruptedAmong(const state::State& state,
+                                       const TableName& table,
+                                       const std::set<std::string>& locked) {
+  const TableRow* const row = state.catalog().FindTable(table);
+  if (row == nullptr || !IsTransactional(row->kind) || !fs::IsObjectStore(row->location)) return {};
+  std::set<std::string> partitions =
+      state.catalog().View(row->id).value_or(state::TableView()).interrupted;
+  const auto is_directory = [&](const std::string& name) {
+    return !name.empty() && state.catalog().HasPartition(table, name);
+  };
+  if (std::ranges::all_of(locked, is_directory))
+    std::erase_if(partitions, [&](const std::string& name) { return !locked.contains(name); });
+  return partitions;
+}
+
 }  // namespace
 
 struct ReadGuard::Scan {
@@ -120,6 +136,26 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
   return Check(std::move(scan));
 }
 
+absl::Status ReadGuard::CheckGranted(LockId lock) {
+  std::vector<Scan> scans;
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
+    std::map<TableName, std::set<std::string>> reads;
+    for (const LockRow& row : state.Locks({.after = lock, .after_component = 0, .limit = 1})) {
+      if (row.kind == LockKind::kSharedRead)
+        reads[{row.resource.database, row.resource.table}].insert(row.resource.partition);
+    }
+    for (const auto& [table, locked] : reads) {
+      const std::set<std::string> partitions = InterruptedAmong(state, table, locked);
+      if (partitions.empty()) continue;
+      SKEP_RETURN_IF_ERROR(
+          Resolve(state, table, partitions, scans.emplace_back(Scan{.time = now.mono})));
+    }
+    return absl::OkStatus();
+  }));
+  for (Scan& scan : scans) SKEP_RETURN_IF_ERROR(Check(std::move(scan)));
+  return absl::OkStatus();
+}
+
 absl::Status ReadGuard::Check(Scan scan) {
   const TableRow& table = scan.now.table;
   const ValidIds& ids = scan.write_ids.ids;
@@ -132,7 +168,8 @@ absl::Status ReadGuard::Check(Scan scan) {
     if (passed.write_ids != ids || scan.time >= passed.since + std::chrono::hours(1))
       passed = {.write_ids = ids, .since = scan.time};
     std::erase_if(scan.partitions, [&](const FileRecord& one) {
-      return passed.partitions.contains(one.partition) && !scan.damaged.contains(one.partition);
+      return passed.partitions.contains(one.partition) && !scan.damaged.contains(one.partition) &&
+             !scan.now.interrupted.contains(one.partition);
     });
   }
   const acid::Visibility visibility = duties::VisibilityOf(table, scan.now.txns);

@@ -42,6 +42,9 @@ class ReadGuard {
                          const TableName& table,
                          const std::set<std::string>& partitions,
                          Reader reader);
+  // Before Trino learns that it has `lock`. On S3 it may have waited for a compaction that was then
+  // interrupted, and has left half a base. Errors: the same.
+  absl::Status CheckGranted(LockId lock);
 
  private:
   struct Scan;

@@ -24,16 +24,9 @@ class RenamingInstaller final : public Installer {
   RenamingInstaller(fs::FileSystem& fs, const CompactionRequest& request)
       : Installer(fs, request) {}
 
-  absl::Status Begin(bool /*needs_scratch*/) override { return fs_.RemoveTree(scratch_dir_); }
-  absl::Status Create(const std::string& output) override {
-    return fs_.CreateDirectories(BuildDir(output));
-  }
-  std::string BuildDir(const std::string& output) const override {
-    return fs::JoinPath(scratch_dir_, output);
-  }
-
   absl::Status Install(const std::vector<std::string>& outputs,
-                       const std::function<void()>& between) override {
+                       const std::function<void()>& between,
+                       const Action& /*poll*/) override {
     for (const std::string& name : outputs) {
       SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(BuildDir(name), fs::JoinPath(target_dir_, name)));
       in_target_.push_back(name);
@@ -59,18 +52,6 @@ class InPlaceInstaller final : public Installer {
                      {{"what", "hive3 naming"}, {"path", target_dir_}});
   }
 
-  absl::Status CheckFileCount(size_t files) const override {
-    if (request_.naming != OutputNaming::kTrino || files <= 1) return absl::OkStatus();
-    return MakeError(
-        ErrorReason::kNotSupported,
-        fmt::format("{} is on S3, where Trino would read an output of {} files before "
-                    "it is complete; compact it with thrift.serve_trino off, or copy the "
-                    "rows into a table without buckets",
-                    Printable(target_dir_),
-                    files),
-        {{"what", "output of several files"}, {"path", target_dir_}});
-  }
-
   absl::Status Begin(bool needs_scratch) override {
     uses_scratch_ = needs_scratch;
     if (!uses_scratch_) return absl::OkStatus();
@@ -78,18 +59,15 @@ class InPlaceInstaller final : public Installer {
     return fs_.CreateDirectories(scratch_dir_);
   }
 
-  absl::Status Create(const std::string& output) override {
-    SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(BuildDir(output)));
-    in_target_.push_back(output);
-    return fs::WriteSmallFile(fs_, MarkerOf(output), "");
-  }
+  absl::Status Create(const std::string& output) override { return CreateInTarget(output); }
 
   std::string BuildDir(const std::string& output) const override {
     return fs::JoinPath(target_dir_, output);
   }
 
   absl::Status Install(const std::vector<std::string>& outputs,
-                       const std::function<void()>& /*between*/) override {
+                       const std::function<void()>& /*between*/,
+                       const Action& /*poll*/) override {
     for (const std::string& name : in_target_) {
       const bool wanted = std::ranges::count(outputs, name) > 0;
       SKEP_RETURN_IF_ERROR(wanted ? fs_.RemoveFile(MarkerOf(name))
@@ -97,19 +75,55 @@ class InPlaceInstaller final : public Installer {
     }
     return absl::OkStatus();
   }
+};
+
+// The object store copies the files from the scratch directory, which may take long. They then
+// appear within a moment, for which Trino is kept out.
+class CopyingInstaller final : public Installer {
+ public:
+  CopyingInstaller(fs::FileSystem& fs, const CompactionRequest& request) : Installer(fs, request) {}
+
+  absl::Status Install(const std::vector<std::string>& outputs,
+                       const std::function<void()>& /*between*/,
+                       const Action& poll) override {
+    std::vector<Copy> copies;
+    for (const std::string& name : outputs) {
+      SKEP_RETURN_IF_ERROR(CreateInTarget(name));
+      SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(BuildDir(name)));
+      for (const fs::DirEntry& entry : entries)
+        copies.push_back({fs::JoinPath(BuildDir(name), entry.name),
+                          fs::JoinPath(target_dir_, fs::JoinPath(name, entry.name))});
+    }
+    const TaskRunner runner{kObjectCopyThreads, poll};
+    SKEP_RETURN_IF_ERROR(runner.Run(copies.size(), [&](const Task& task) -> absl::Status {
+      Copy& copy = copies[task.index];
+      SKEP_ASSIGN_OR_RETURN(copy.file, fs_.PrepareCopy(copy.from, copy.to, task.poll));
+      return absl::OkStatus();
+    }));
+    if (request_.naming == OutputNaming::kTrino) SKEP_RETURN_IF_ERROR(request_.exclude_readers());
+    SKEP_RETURN_IF_ERROR(runner.Run(
+        copies.size(), [&](const Task& task) { return copies[task.index].file->Close(); }));
+    for (const std::string& name : outputs) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(MarkerOf(name)));
+    return absl::OkStatus();
+  }
 
  private:
-  std::string MarkerOf(const std::string& output) const {
-    return fs::JoinPath(BuildDir(output), acid::kUnfinishedFile);
-  }
+  struct Copy {
+    std::string from;
+    std::string to;
+    std::unique_ptr<fs::WritableFile> file = nullptr;
+  };
 };
 
 }  // namespace
 
-std::unique_ptr<Installer> Installer::Choose(fs::FileSystem& fs, const CompactionRequest& request) {
-  if (fs::IsObjectStore(TargetDirOf(request)))
-    return std::make_unique<InPlaceInstaller>(fs, request);
-  return std::make_unique<RenamingInstaller>(fs, request);
+std::unique_ptr<Installer> Installer::Choose(fs::FileSystem& fs,
+                                             const CompactionRequest& request,
+                                             bool aside) {
+  if (!fs::IsObjectStore(TargetDirOf(request)))
+    return std::make_unique<RenamingInstaller>(fs, request);
+  if (aside) return std::make_unique<CopyingInstaller>(fs, request);
+  return std::make_unique<InPlaceInstaller>(fs, request);
 }
 
 Installer::Installer(fs::FileSystem& fs, const CompactionRequest& request)
@@ -118,12 +132,26 @@ Installer::Installer(fs::FileSystem& fs, const CompactionRequest& request)
       target_dir_(TargetDirOf(request)),
       scratch_dir_(fs::JoinPath(target_dir_, acid::CompactorTempDirName(request.txn))) {}
 
+// Without the suffix, the name is the same for each attempt.
+std::string Installer::BuildDir(const std::string& output) const {
+  return fs::JoinPath(scratch_dir_, output.substr(0, output.find("_v")));
+}
+
+absl::Status Installer::CreateInTarget(const std::string& output) {
+  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(fs::JoinPath(target_dir_, output)));
+  in_target_.push_back(output);
+  return fs::WriteSmallFile(fs_, MarkerOf(output), "");
+}
+
+std::string Installer::MarkerOf(const std::string& output) const {
+  return fs::JoinPath(target_dir_, fs::JoinPath(output, acid::kUnfinishedFile));
+}
+
 void Installer::Tidy() {
   if (uses_scratch_) RemoveLeftover(scratch_dir_);
 }
 
-void Installer::Discard() {
-  RemoveLeftover(scratch_dir_);
+void Installer::Withdraw() {
   if (IsLiveAtOnce()) return;
   for (const std::string& name : in_target_) RemoveLeftover(fs::JoinPath(target_dir_, name));
 }

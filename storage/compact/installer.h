@@ -15,37 +15,44 @@
 
 namespace skep::compact {
 
-// Used in this order: the checks, Begin, Create, Install, Tidy. Discard may follow any of them.
-// Thread-compatible.
+// Used in this order: CheckNaming, Begin, Create, Install, Tidy. After an error, Tidy and Withdraw
+// clean up. Thread-compatible.
 class Installer {
  public:
-  // Outputs are built aside and renamed, or on an object store built in place. `fs` and `request`
-  // must outlive the installer.
-  static std::unique_ptr<Installer> Choose(fs::FileSystem& fs, const CompactionRequest& request);
+  // Outputs are built aside and renamed. On an object store they are built in place, or with
+  // `aside` copied there. `fs` and `request` must outlive the installer.
+  static std::unique_ptr<Installer> Choose(fs::FileSystem& fs,
+                                           const CompactionRequest& request,
+                                           bool aside = false);
   virtual ~Installer() = default;
 
   // Errors: kNotSupported if a reader could see an incomplete output.
   virtual absl::Status CheckNaming() const { return absl::OkStatus(); }
-  virtual absl::Status CheckFileCount(size_t /*files*/) const { return absl::OkStatus(); }
 
   // Removes what an earlier attempt left in the scratch directory.
-  virtual absl::Status Begin(bool needs_scratch) = 0;
+  virtual absl::Status Begin(bool /*needs_scratch*/) { return fs_.RemoveTree(scratch_dir_); }
   const std::string& scratch_dir() const { return scratch_dir_; }
-  virtual absl::Status Create(const std::string& output) = 0;
+  virtual absl::Status Create(const std::string& output) {
+    return fs_.CreateDirectories(BuildDir(output));
+  }
   // Where the files of `output` are written.
-  virtual std::string BuildDir(const std::string& output) const = 0;
+  virtual std::string BuildDir(const std::string& output) const;
   // Makes `outputs` durable under their names, and drops the other ones that were created. Calls
   // `between` where a crash would leave only some of them.
   virtual absl::Status Install(const std::vector<std::string>& outputs,
-                               const std::function<void()>& between) = 0;
+                               const std::function<void()>& between,
+                               const Action& poll) = 0;
   // These two leave what they cannot remove to the sweeper and the cleaner.
   void Tidy();
-  void Discard();  // keeps the outputs that readers may have seen
+  void Withdraw();  // keeps the outputs that readers may have seen
 
  protected:
   Installer(fs::FileSystem& fs, const CompactionRequest& request);
   // Whether readers use an output before the compaction's transaction commits.
   bool IsLiveAtOnce() const { return !request_.has_suffix() && request_.output_directory.empty(); }
+  // Creates the output under its final name, and marks it as unfinished.
+  absl::Status CreateInTarget(const std::string& output);
+  std::string MarkerOf(const std::string& output) const;
 
   fs::FileSystem& fs_;
   const CompactionRequest& request_;

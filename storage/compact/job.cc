@@ -9,11 +9,15 @@
 
 #include "storage/acid/markers.h"
 #include "storage/acid/names.h"
+#include "storage/base/crc32c.h"
+#include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/checks/content_check.h"
+#include "storage/compact/clean.h"
 #include "storage/compact/file_groups.h"
 #include "storage/compact/input_check.h"
+#include "storage/compact/input_choice.h"
 #include "storage/compact/inputs.h"
 #include "storage/compact/installer.h"
 #include "storage/compact/replacement.h"
@@ -26,7 +30,6 @@
 #include "storage/table/inspect/faulty_indexes.h"
 #include "storage/table/inspect/field_spelling.h"
 #include "storage/table/record/checksumming_file_system.h"
-#include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
@@ -37,80 +40,6 @@ constexpr std::string_view kAcidVersion = "2";  // H-5
 
 // Merging delete files holds many readers at once.
 constexpr size_t kMaxDeleteMergeThreads = 2;
-
-// What one listing of the directory calls for.
-struct Prepared {
-  Plan plan;
-  acid::Selection inputs;
-  bool has_obsolete = false;
-  table::Manifest empty_originals;  // replaced by a base without being read
-  // Output of an earlier attempt under the same transaction: nobody else can see it.
-  std::vector<std::string> own_leftovers;
-};
-
-// Why a partition with nothing to merge must be rewritten for other readers. Empty: it need not.
-absl::StatusOr<std::string> WhyRepair(fs::FileSystem& fs,
-                                      const CompactionRequest& request,
-                                      const acid::Selection& selection) {
-  table::FieldSpelling spelling(fs, request.columns, request.format, request.properties);
-  SKEP_RETURN_IF_ERROR(spelling.AddDirectory(request.directory, selection, request.kind));
-  if (const auto& first = spelling.first_misspelled())
-    return Printable(first->path) + " spells struct fields differently from the table";
-  if (request.format != FileFormat::kOrc) return "";
-  SKEP_ASSIGN_OR_RETURN(const auto faulty,
-                        table::FindFaultyIndexes(fs, request.directory, InputNames(selection)));
-  return faulty.empty() ? "" : table::DescribeFaultyIndex(faulty.front());
-}
-
-absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest& request) {
-  Prepared prepared;
-  PlanOptions options{.naming = request.naming,
-                      .in_place = request.output_directory.empty(),
-                      .stale_files = request.kind == TableKind::kFullAcid &&
-                                     !DroppedColumnsOf(request.properties).empty()};
-  absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
-  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
-  acid::Listing listing = *std::move(listed);
-  if (request.kind == TableKind::kInsertOnly) {  // nobody reads its originals
-    listing.originals.clear();
-    listing.original_dirs.clear();
-  }
-  std::erase_if(listing.dirs, [&](const acid::AcidDir& dir) {
-    const bool own =
-        options.in_place && dir.name.visibility == request.txn && !request.txn.is_none();
-    if (own) prepared.own_leftovers.push_back(dir.name.name);
-    return own;
-  });
-  const WriteIdSnapshot view = request.write_ids.role == SnapshotRole::kCompactor
-                                   ? request.write_ids
-                                   : request.write_ids.ForCompactor();
-  SKEP_ASSIGN_OR_RETURN(acid::Selection selection,
-                        acid::SelectDirectories(listing, view, request.visibility));
-  SKEP_ASSIGN_OR_RETURN(prepared.plan,
-                        MakePlan(request.type, request.txn, listing, selection, view, options));
-  if (prepared.plan.outcome != PlanOutcome::kMerge && request.type == CompactionType::kMajor) {
-    SKEP_ASSIGN_OR_RETURN(options.why_repair, WhyRepair(fs, request, selection));
-    if (!options.why_repair.empty()) {
-      SKEP_ASSIGN_OR_RETURN(prepared.plan,
-                            MakePlan(request.type, request.txn, listing, selection, view, options));
-    }
-  }
-  prepared.has_obsolete = !selection.obsolete.empty();
-  if (prepared.plan.outcome != PlanOutcome::kMerge) return prepared;
-  if (request.type == CompactionType::kRebalance) {
-    SKEP_RETURN_IF_ERROR(
-        Annotate(CheckRebalance(prepared.plan, listing, request.write_ids, request.visibility),
-                 Printable(request.directory)));
-  }
-  prepared.inputs = InputsOf(prepared.plan.type, std::move(selection));
-  for (const acid::OriginalFile& file : listing.originals) {
-    if (file.size == 0 && !prepared.plan.base.empty() &&
-        acid::ParseFileName(fs::BaseName(file.relative_path)).kind == acid::FileKind::kOriginal) {
-      prepared.empty_originals.emplace(file.relative_path, 0);
-    }
-  }
-  return prepared;
-}
 
 // Hive reads this as a map from strings to strings.
 std::string CompactedBaseMetadata(TxnId txn) {
@@ -136,8 +65,13 @@ class Job {
     return std::move(plan_);
   }
 
+  // Whether the planned files are those of the request's checkpoint.
+  bool CanResume() const {
+    return keeps_checkpoint_ && request_.earlier->fingerprint == Fingerprint();
+  }
+
+  // After PlanWork.
   absl::StatusOr<CompactionResult> Run() {
-    SKEP_RETURN_IF_ERROR(PlanWork());
     if (request_.on_planned) request_.on_planned(inputs_ ? *inputs_->listed : fs_);
     if (inputs_) inputs_->listed.reset();
     Step(kStepPlanned);
@@ -149,7 +83,8 @@ class Job {
     if (plan_.outcome != PlanOutcome::kMerge) return CompactionResult{.plan = std::move(plan_)};
     const absl::Status status = RunSteps();
     if (!status.ok()) {
-      installer_->Discard();
+      if (!keeps_checkpoint_) installer_->Tidy();
+      installer_->Withdraw();
       return status;
     }
     return CompactionResult{.plan = std::move(plan_),
@@ -159,7 +94,6 @@ class Job {
                             .checksums = std::move(checksums_)};
   }
 
- private:
   absl::Status PlanWork() {
     if (request_.rebalance_buckets < 0 || request_.rebalance_buckets > acid::kMaxBuckets) {
       return MakeError(ErrorReason::kInvalidRequest,
@@ -179,7 +113,28 @@ class Job {
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(installer_->CheckNaming());
     SKEP_RETURN_IF_ERROR(is_insert_only() ? PlanFiles() : PlanRows());
-    return installer_->CheckFileCount(progress_.buckets);
+    if (progress_.buckets <= 1) return absl::OkStatus();
+    keeps_checkpoint_ = !request_.id.is_none() && plan_.type != CompactionType::kRebalance &&
+                        plan_.bytes.total >= request_.min_checkpoint_bytes;
+    if (keeps_checkpoint_ || request_.naming == OutputNaming::kTrino)
+      installer_ = Installer::Choose(fs_, request_, /*aside=*/true);
+    return absl::OkStatus();
+  }
+
+ private:
+  uint32_t Fingerprint() const {
+    uint32_t sum = Crc32c(fs::BaseName(BuildDir(insert_output())));
+    const auto add = [&](const auto& key, const auto& value) {
+      sum = Crc32c(fmt::format("{}={}\n", key, value), sum);
+    };
+    for (const auto& [path, size] : manifest_) add(path, size);
+    for (const Column& column : request_.columns) add(column.name, column.type.ToString());
+    for (const FileGroup& group : groups_) add(group.name, JoinText(group.inputs, ","));
+    // Writes change the others, which are statistics, times and the positions of streams.
+    for (const auto& [key, value] : request_.properties) {
+      if (key.find('.') != std::string::npos && !key.starts_with("_meta")) add(key, value);
+    }
+    return sum;
   }
 
   absl::Status PlanFiles() {
@@ -271,12 +226,50 @@ class Job {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
     SKEP_RETURN_IF_ERROR(
         installer_->Begin(/*needs_scratch=*/has_deletes() || !rows_.rebalancing.order.empty()));
-    for (const std::string& name : prepared_.own_leftovers) {
+    for (const std::string& name : prepared_.leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
+    const std::string dir = BuildDir(insert_output());
+    if (request_.earlier) {
+      SKEP_ASSIGN_OR_RETURN(finished_, TakeOverFiles(fs_, dir, *request_.earlier, runner_.poll));
+      SKEP_RETURN_IF_ERROR(SkipFinished());
+    }
     SKEP_RETURN_IF_ERROR(installer_->Create(insert_output()));
+    if (keeps_checkpoint_ && !request_.earlier) {
+      SKEP_RETURN_IF_ERROR(WriteCheckpoint(
+          fs_, dir, {request_.id, request_.txn, plan_.highest_write_id, Fingerprint()}));
+    }
     if (!is_major()) SKEP_RETURN_IF_ERROR(installer_->Create(plan_.delete_delta));
     Step(kStepPrepared);
+    return absl::OkStatus();
+  }
+
+  // Their bytes are not part of the progress, so that its pace tells the time left.
+  absl::Status SkipFinished() {
+    std::erase_if(groups_, [&](const FileGroup& group) {
+      if (finished_.contains(group.name)) progress_.bytes.total -= group.bytes;
+      return finished_.contains(group.name);
+    });
+    std::erase_if(schedule_.pieces, [&](const Piece& piece) {
+      if (!finished_.contains(acid::BucketFileName(piece.bucket))) return false;
+      progress_.bytes.total -= piece.rewritten_bytes;
+      for (const StripeRef& copy : piece.copies) progress_.bytes.total -= copy.stripe->bytes;
+      return true;
+    });
+    for (const auto& [name, size] : finished_) {
+      totals_ += {.bytes_written = size, .files_written = 1};
+    }
+    Log(LogLevel::kInfo,
+        "compaction.resumed",
+        {{"compaction_id", request_.id.value()},
+         {"files", totals_.files_written},
+         {"bytes", totals_.bytes_written}});
+    return Report();
+  }
+
+  absl::Status FinishFile(const std::string& name) {
+    if (keeps_checkpoint_) SKEP_RETURN_IF_ERROR(MarkFinished(fs_, BuildDir(insert_output()), name));
+    Step(kStepBucketMerged);
     return absl::OkStatus();
   }
 
@@ -341,7 +334,7 @@ class Job {
       }
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
-      Step(kStepBucketMerged);
+      SKEP_RETURN_IF_ERROR(FinishFile(group.name));
     }
     return Report();
   }
@@ -362,7 +355,9 @@ class Job {
       progress_.bytes.rewritten += bytes.rewritten;
       progress_.events_read += rows;
     };
-    rows_.on_bucket_done = [this] { Step(kStepBucketMerged); };
+    rows_.on_bucket_done = [this](int32_t bucket) {
+      return FinishFile(acid::BucketFileName(bucket));
+    };
     SKEP_ASSIGN_OR_RETURN(const MergeTotals written, WriteRows(fs_, schedule_, merge_, rows_));
     totals_ += written;
     return Report();
@@ -373,7 +368,8 @@ class Job {
     if (!is_major() && totals_.deletes_written > 0) names_.push_back(plan_.delete_delta);
     // A base hides history also without rows. A delta without rows stands for inputs that had
     // nothing valid: without it they would stay for ever.
-    if (is_major() || totals_.rows_written > 0 || names_.empty()) names_.push_back(insert_output());
+    const bool has_rows = totals_.rows_written > 0 || !finished_.empty();
+    if (is_major() || has_rows || names_.empty()) names_.push_back(insert_output());
     table::Manifest manifest = manifest_;
     manifest.merge(prepared_.empty_originals);
     if (plan_.type == CompactionType::kRebalance) {
@@ -461,7 +457,8 @@ class Job {
   // Neither half of a pair counts before the transaction commits, and it commits only after both.
   absl::Status Install() {
     SKEP_RETURN_IF_ERROR(Report());  // the last chance to stop an output with a Hive 3 name
-    SKEP_RETURN_IF_ERROR(installer_->Install(names_, [this] { Step(kStepDeleteDeltaInstalled); }));
+    SKEP_RETURN_IF_ERROR(
+        installer_->Install(names_, [this] { Step(kStepDeleteDeltaInstalled); }, runner_.poll));
     Step(kStepInstalled);
     installer_->Tidy();
     Step(kStepTidied);
@@ -471,7 +468,7 @@ class Job {
   fs::FileSystem& fs_;
   table::ChecksummingFileSystem checksumming_;  // for the outputs of an insert-only table
   const CompactionRequest& request_;
-  const std::unique_ptr<Installer> installer_;
+  std::unique_ptr<Installer> installer_;
   const TaskRunner runner_;
   Prepared prepared_;
   Plan& plan_ = prepared_.plan;
@@ -484,6 +481,8 @@ class Job {
   RowOutputOptions rows_;
   CompactionProgress progress_;
   MergeTotals totals_;
+  bool keeps_checkpoint_ = false;
+  FileSizes finished_;              // by earlier attempts
   std::vector<std::string> names_;  // outputs that will be installed, in order
   FileChecksums checksums_;         // of their files
 };
@@ -496,7 +495,21 @@ absl::StatusOr<Plan> PlanCompaction(fs::FileSystem& fs, const CompactionRequest&
 
 absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
                                                const CompactionRequest& request) {
-  return Job(fs, request).Run();
+  if (!request.earlier) {
+    Job job(fs, request);
+    SKEP_RETURN_IF_ERROR(job.PlanWork());
+    return job.Run();
+  }
+  CompactionRequest next = request;
+  next.write_ids.ids.CutAt(
+      std::min(request.write_ids.ids.high, request.earlier->highest_write_id.value()));
+  if (Job job(fs, next); job.PlanWork().ok() && job.CanResume()) return job.Run();
+  // Being stopped while planning says nothing against the checkpoint.
+  if (request.on_progress) SKEP_RETURN_IF_ERROR(request.on_progress({}));
+  SKEP_RETURN_IF_ERROR(SweepTemporary(fs, request.directory, {&request.earlier->txn, 1}).status());
+  next.write_ids = request.write_ids;
+  next.earlier.reset();
+  return RunCompaction(fs, next);
 }
 
 }  // namespace skep::compact

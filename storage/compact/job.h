@@ -12,7 +12,7 @@
 // removed by SweepTemporary or as an aborted directory. An output with a Hive 3 name is instead
 // live from its rename on, so there is only one and it is never removed.
 //
-// S3 cannot rename, so there outputs are built under their final names, which must have the suffix.
+// S3 cannot rename, so there outputs grow under their final names, which must have the suffix.
 
 #include <cstdint>
 #include <functional>
@@ -26,6 +26,7 @@
 
 #include "storage/acid/selection.h"
 #include "storage/compact/bucket_merge.h"
+#include "storage/compact/checkpoint.h"
 #include "storage/compact/plan.h"
 #include "storage/format/orc/tail.h"
 #include "storage/fs/file_system.h"
@@ -85,6 +86,16 @@ struct CompactionRequest {
   std::function<void(fs::FileSystem&)> on_planned;
   // Called with one of kStep…; for tests that kill or fail here.
   std::function<void(std::string_view)> at_step;
+  // Needed with Trino's names. Returns once nobody can read the directory until `txn` ends.
+  std::function<absl::Status()> exclude_readers;
+
+  // With an id, a compaction of several files and at least this size keeps a checkpoint. It then
+  // leaves its temporary directory to the caller after an error.
+  CompactionId id;
+  int64_t min_checkpoint_bytes = 0;
+  // If this still fits, the compaction goes on from it, and only up to its write id. Otherwise it
+  // is removed.
+  std::optional<Checkpoint> earlier;
 
   // Whether the names of outputs end in `_vN`.
   bool has_suffix() const { return naming != OutputNaming::kHive3 && !txn.is_none(); }

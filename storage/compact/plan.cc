@@ -139,6 +139,14 @@ void NameOutputs(const acid::Selection& selection, OutputNaming naming, Plan* pl
   plan->delete_delta = name(acid::DirKind::kDeleteDelta);
 }
 
+absl::Status NoWriteIdForBase(const std::string& why) {
+  return MakeError(ErrorReason::kNotSupported,
+                   why +
+                       " the new base needs a later write id, so compact again when the table's "
+                       "open writes have ended and one more has committed",
+                   {{"what", kNoWriteIdForBase}});
+}
+
 // A lone base with a Hive 3 name can only be replaced by the base of a later, committed write id.
 absl::Status NameRepairedBase(const acid::AcidDirName& old,
                               const WriteIdSnapshot& write_ids,
@@ -149,11 +157,7 @@ absl::Status NameRepairedBase(const acid::AcidDirName& old,
     plan->base = acid::BaseDirName(WriteId(id), TxnId());
     return absl::OkStatus();
   }
-  return MakeError(ErrorReason::kNotSupported,
-                   why_repair +
-                       "; with Hive 3 names the new base needs a later write id, so compact again "
-                       "when the table's open writes have ended and one more has committed",
-                   {{"what", kNoWriteIdForBase}});
+  return NoWriteIdForBase(why_repair + "; with Hive 3 names");
 }
 
 // An obsolete or aborted directory that has the name of an output. Empty: there is none.
@@ -217,6 +221,11 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
       selection.deltas.empty() && !HasVisibilitySuffix(*selection.base)) {
     SKEP_RETURN_IF_ERROR(
         NameRepairedBase(selection.base->name, write_ids, options.why_repair, &plan));
+  }
+  // Of two bases with one write id Trino takes either, even while the cleaner removes its files.
+  if (options.naming == OutputNaming::kTrino && selection.base &&
+      selection.base->name.max_write_id == plan.highest_write_id.value()) {
+    return NoWriteIdForBase("while Skep serves Trino,");
   }
   if (const std::string taken = DirectoryInTheWay(plan, selection);
       options.in_place && !taken.empty()) {

@@ -83,7 +83,7 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                               const WriteIdSnapshot& write_ids,
                               const PlanOptions& options = {});
 
-// Whether this error of MakePlan says that a base with a Hive 3 name must be rewritten, and that
+// Whether this error of MakePlan says that a base for Hive 3 or Trino must be rewritten, and that
 // there is no later write id to name the new base by.
 bool NeedsWriteId(const absl::Status& status);
 

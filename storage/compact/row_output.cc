@@ -47,8 +47,7 @@ class BucketFiles {
     options_.on_written({.rewritten = piece.rewritten_bytes}, merged.rows_read);
     if (!piece.ends_bucket) return absl::OkStatus();
     if (options_.rebalancing.buckets == 0) SKEP_RETURN_IF_ERROR(Close());
-    options_.on_bucket_done();
-    return absl::OkStatus();
+    return options_.on_bucket_done(piece.bucket);
   }
 
   absl::Status Close() {

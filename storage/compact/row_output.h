@@ -35,7 +35,7 @@ struct RowOutputOptions {
   // All three are called on the calling thread.
   Action poll;
   std::function<void(const CompactionBytes& more, int64_t more_rows)> on_written;
-  std::function<void()> on_bucket_done;
+  std::function<absl::Status(int32_t bucket)> on_bucket_done;
 
   std::string PathOf(int32_t bucket) const;
   const SurveyedFile* DeletesOf(int32_t bucket) const;  // null if it has none

@@ -29,6 +29,9 @@ struct TaskRunner {
   absl::Status Run(size_t count, const std::function<absl::Status(const Task&)>& body) const;
 };
 
+// For tasks that only wait while an object store copies.
+inline constexpr size_t kObjectCopyThreads = 8;
+
 // The number of cores that this process may use.
 size_t AvailableCores();
 

@@ -29,7 +29,7 @@ enum class OutputNaming {
   kHive4,  // base_0000003_v0000009: visible once transaction 9 commits
   kHive3,  // base_0000003 with _metadata_acid: visible once renamed into place
   // For readers that ignore the transaction after `_v`. Where directories can be renamed, workers
-  // use kHive3 instead. On S3: as kHive4, but always a base of one file, which appears atomically.
+  // use kHive3 instead. On S3: as kHive4, but always a base. Several files appear under a lock.
   kTrino,
 };
 

@@ -2,13 +2,16 @@
 
 import json
 import os
+import re
 import shutil
+import signal
 
 from harness import KINDS, wait_for
 from hive_types import ttypes as hive
-from remote_harness import RemoteTest
+from mock_s3 import MockS3
+from remote_harness import FaultTest, RemoteTest
 from thrift_client import EndpointTest, lock_request
-from warehouses import s3_warehouse
+from warehouses import s3_warehouse, warehouse_on_mock_s3
 
 
 class OnAFilesystem(EndpointTest):
@@ -98,14 +101,76 @@ class OnS3(RemoteTest, EndpointTest):
         self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000"])
         self.assertEqual(self.keys(table), [1, 2])
 
-    def test_an_output_of_several_files_is_refused(self):
-        table = self.create("k int", "--clustered-by", "k", "--buckets", 2)
-        for _ in range(2):
-            self.insert(table, [{"k": k} for k in range(10)])
-        self.try_ctl("compact", table, "--type", "major", "--wait")
+
+class SeveralFilesOnS3(FaultTest, EndpointTest):
+    daemon_options = ("--compactor.workers", "0")
+
+    @classmethod
+    def open_warehouse(cls):
+        cls.server = cls.enterClassContext(MockS3())
+        return warehouse_on_mock_s3(cls.server)
+
+    def start_worker(self):
+        return self.start_remote_worker("--name", "one", "--compactor.resume-size", "1B", env=self.env)
+
+    def queue(self, *options):
+        table = self.create("k int", "--clustered-by", "k", "--buckets", 3, *options)
+        self.insert(table, [{"k": k} for k in range(40)], "--commit-every", 20)
+        self.ctl("compact", table, "--type", "major")
+        return table
+
+    def base_files(self, table):
+        with self.server.lock:
+            return [key for key in self.server.objects if re.search(rf"/{table[2:]}/base_\w+/[^_]", key)]
+
+    def await_success(self, table, rows=40):
+        wait_for(lambda: "succeeded" in self.ctl("show", "compactions", table), "the compaction")
+        self.assertEqual((self.keys(table), len(self.base_files(table))), (list(range(rows)), 3))
+        self.assertNotIn(".skep-tmp", " ".join(self.entries(table)))
+
+    def test_the_files_appear_between_queries_and_a_long_query_does_not_stop_others(self):
+        client, table = self.connect(), self.queue()
+        client.lock(lock_request(txn := self.open(client), table))
+        self.start_worker()
+        wait_for(lambda: "WAITING" in self.ctl("show", "locks", "--json"), "the worker's request")
+        self.insert(table, [{"k": 40}])
+        self.assertEqual(self.base_files(table), [])
+        client.commit_txn(hive.CommitTxnRequest(txn))
+        self.await_success(table, 41)
+
+    def test_a_query_that_waited_for_a_killed_worker_does_not_read_half_a_base(self):
+        client, table = self.connect(), self.queue()
+        self.stall(f"POST .*/{table[2:]}/base_.*/bucket_00001.uploadId")
+        worker = self.start_worker()
+        wait_for(lambda: len(self.base_files(table)) == 2, "two files")
+        lock = client.lock(lock_request(txn := self.open(client), table))
+        self.assertEqual(lock.state, hive.LockState.WAITING)
+        worker.stop(signal.SIGKILL)
         (entry,) = json.loads(self.ctl("show", "compactions", table, "--json"))["compactions"]
-        self.assertRegex(json.dumps(entry), "REFUSED.*output of 2 files")
-        self.assertEqual(len(self.entries(table)), 2)
+        self.ctl("abort", "transactions", entry["txnId"], "--yes")
+        with self.assertRaisesRegex(Exception, "output of an aborted compaction"):
+            client.check_lock(hive.CheckLockRequest(lock.lockid))
+        client.abort_txn(hive.AbortTxnRequest(txn))
+        self.start_worker()
+        wait_for(lambda: "ready for cleaning" in (shown := self.ctl("show", "compactions", table)) or "succeeded" in shown, "the end")
+        self.assertEqual(len(self.base_files(table)), 3)
+        self.assertEqual(client.lock(lock_request(txn := self.open(client), table)).state, hive.LockState.ACQUIRED)
+        client.abort_txn(hive.AbortTxnRequest(txn))
+
+    def test_the_finished_files_outlast_a_kill_and_a_restart(self):
+        for kind in "acid", "parquet":
+            table = self.queue(*KINDS[kind])
+            arrived, _ = self.stall(f"PUT .*/{table[2:]}/.skep-tmp.*/base_.*/.*00002")
+            worker = self.start_worker()
+            self.assertTrue(arrived.wait(60))
+            worker.stop(signal.SIGKILL)
+            self.stop_daemon()
+            self.start_daemon()
+            self.insert(table, [{"k": 40}])
+            self.server.log.clear()
+            with self.start_worker():
+                self.await_success(table, 41)
+            self.assertEqual(len([line for line in self.server.log if re.fullmatch(r"PUT .*tmp-\d+/base_\d+/[b0]\w+", line)]), 1)
 
 
 class WithoutTrino(EndpointTest):

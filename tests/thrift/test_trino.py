@@ -13,7 +13,7 @@ from layouts import LayoutTest
 from metastore_servers import running
 from remote_harness import RemoteTest
 from thrift_client import EndpointTest
-from trino_client import TrinoError, run_statement
+from trino_client import TrinoError, run_statement, s3_properties
 from warehouses import hdfs_warehouse, s3_warehouse
 
 
@@ -301,8 +301,7 @@ class OnS3(RemoteTest, TrinoCases):
 
     @classmethod
     def catalog_properties(cls):
-        return ["fs.native-s3.enabled=true", "s3.path-style-access=true", f"s3.endpoint={cls.env['AWS_ENDPOINT_URL']}",
-                f"s3.region={cls.env['AWS_REGION']}"]
+        return s3_properties(cls.env)
 
 
 del TrinoCases

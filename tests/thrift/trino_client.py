@@ -10,6 +10,11 @@ class TrinoError(Exception):
     pass
 
 
+def s3_properties(env):
+    return ["fs.native-s3.enabled=true", "s3.path-style-access=true", f"s3.endpoint={env['AWS_ENDPOINT_URL']}",
+            f"s3.region={env['AWS_REGION']}"]
+
+
 def run_statement(url, statement, session=""):
     headers = {"X-Trino-User": "ann", "X-Trino-Catalog": "hive", "X-Trino-Session": session,
                "X-Trino-Client-Capabilities": "PARAMETRIC_DATETIME"}  # or timestamps are rounded to milliseconds

@@ -179,6 +179,8 @@ Config LoadConfig(const CommandLine& line, const Environment& environment) {
       layers[setting.key] = {FromText(flag->second), setting.FlagName(), true};
   }
   Apply(layers, &config);
+  config.settings.compactor.has_thresholds = layers.contains("compactor.delta_num_threshold") ||
+                                             layers.contains("compactor.delta_pct_threshold");
   if (layers.contains("scrub.rate") && !layers.contains("scrub.max_rate"))
     config.settings.scrub.max_rate = config.settings.scrub.rate;
   return config;

@@ -38,6 +38,24 @@ void AddCompactionKeys(std::vector<Setting>* table) {
                             "Ratio of delta bytes to base bytes that triggers a major compaction.",
                             0.001,
                             1000));
+  table->push_back(SizeKey(SKEP_FIELD(compactor.large_partition),
+                           "64MiB",
+                           "Unless one of these two thresholds is set, a partition of this size is "
+                           "rewritten less often.",
+                           1,
+                           int64_t{1} << 50));
+  table->push_back(DurationKey(
+      SKEP_FIELD(compactor.rewrite_interval),
+      "1h",
+      "The least time between major compactions of such a partition while it is being written.",
+      milliseconds(0),
+      365 * kDay));
+  table->push_back(
+      SizeKey(SKEP_FIELD(compactor.resume_size),
+              "1GiB",
+              "A compaction of this size keeps its finished files if it is interrupted.",
+              1,
+              int64_t{1} << 50));
   table->push_back(DurationKey(
       SKEP_FIELD(compactor.worker_lease),
       "10m",

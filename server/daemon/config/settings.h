@@ -103,6 +103,10 @@ struct Settings {
     int64_t workers = 0;
     int64_t delta_num_threshold = 0;
     double delta_pct_threshold = 0;
+    bool has_thresholds = false;  // one of these two was set
+    int64_t large_partition = 0;  // bytes
+    std::chrono::milliseconds rewrite_interval{0};
+    int64_t resume_size = 0;  // bytes
     std::chrono::milliseconds worker_lease{0};
     int64_t failed_threshold = 0;
     std::chrono::milliseconds failed_retry{0};

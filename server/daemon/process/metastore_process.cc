@@ -125,6 +125,8 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   fs::UriFileSystem remote;
   fs::ConfinedFileSystem fs(remote, std::bind_front(MetastoreRoots, settings, connection));
   duties::Worker::Options worker = RemoteWorkerOptionsOf(settings, hooks);
+  // Hive has recorded the claim's highest write id, which a resumed output might not reach.
+  worker.min_checkpoint_bytes.reset();
   const std::string host = worker.name;
   const std::string prefix = fmt::format(
       "{}{}", metastore::kNamePrefix, name.empty() ? fmt::format("{}.{}", host, ::getpid()) : name);

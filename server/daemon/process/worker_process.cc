@@ -56,6 +56,7 @@ duties::Worker::Options WorkerOptionsOf(const Settings& settings, const DaemonHo
   options.beat = std::chrono::milliseconds(500);  // paces progress reports and cancellation
   options.pool = settings.compactor.pool;
   options.threads = static_cast<int>(settings.compactor.threads);
+  options.min_checkpoint_bytes = settings.compactor.resume_size;
   options.at_step = hooks.at_compaction_step;
   return options;
 }

@@ -395,7 +395,8 @@ absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& fa
         removed = RemoveAborted(dir, table.kind, scope);
         first_error.Update(removed);
       }
-      if (found.has_temporary) RemoveAbandonedWork(fs_, dir, facts.txns);
+      if (found.has_temporary && !facts.resuming.contains(partition))
+        RemoveAbandonedWork(fs_, dir, facts.txns);
       if (found.has_trash) {
         first_error.Update(
             compact::ExpireUnneededTrash(fs_, dir, scope.write_ids, scope.visibility, is_due));

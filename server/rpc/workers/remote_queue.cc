@@ -78,8 +78,18 @@ void RemoteQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done
   request.set_compaction_id(command.id.value());
   request.set_claim(command.claim);
   wire::ToProto(command.bytes, request.mutable_bytes());
+  request.set_lock(command.lock);
+  request.set_queue(command.queue);
   v1::HeartbeatCompactionResponse response;
-  done(CallServer(*connection_, "WorkerService/HeartbeatCompaction", request, &response));
+  absl::Status status =
+      CallServer(*connection_, "WorkerService/HeartbeatCompaction", request, &response);
+  if (status.ok() && command.lock && !response.locked()) {
+    status = MakeError(
+        ErrorReason::kNotSupported,
+        "skepd is too old to keep Trino from reading an incomplete output on S3; upgrade it",
+        {{"what", "output of several files"}});
+  }
+  done(status);
 }
 
 void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {

@@ -57,8 +57,14 @@ class WorkerHandlers {
 
   absl::Status operator()(const v1::HeartbeatCompactionRequest& request, Context& context, auto*) {
     SKEP_ASSIGN_OR_RETURN(const CompactionBytes bytes, CheckedBytes(request.bytes()));
-    queue_.Heartbeat({CompactionId(request.compaction_id()), request.claim(), bytes},
-                     Acknowledge<v1::HeartbeatCompactionResponse>(context));
+    v1::HeartbeatCompactionResponse response;
+    response.set_locked(request.lock());
+    queue_.Heartbeat({CompactionId(request.compaction_id()),
+                      request.claim(),
+                      bytes,
+                      request.lock(),
+                      request.queue()},
+                     Acknowledge(context, response));
     return absl::OkStatus();
   }
 
@@ -97,11 +103,11 @@ class WorkerHandlers {
   }
 
  private:
-  template <class EmptyResponse>
-  WorkerQueue::Done Acknowledge(Context& context) {
-    return [ticket = context.Defer(port_)](const absl::Status& status) mutable {
+  template <class Response>
+  WorkerQueue::Done Acknowledge(Context& context, const Response& response = {}) {
+    return [ticket = context.Defer(port_), response](const absl::Status& status) mutable {
       if (!status.ok()) return ticket.Refuse(status);
-      ticket.Reply(EmptyResponse());
+      ticket.Reply(response);
     };
   }
 

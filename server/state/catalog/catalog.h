@@ -106,6 +106,11 @@ struct TableView {
   TableRow table;
   WriteIdSnapshot write_ids;  // the reader's form
   TxnSnapshot txns;           // of the same sequence
+  OutputNaming naming = OutputNaming::kHive4;
+  int64_t reads = 0;  // the snapshots given out since the start
+  // The partitions where a compaction may have left files, and those of them where it will go on.
+  std::set<std::string> interrupted = {};
+  std::set<std::string> resuming = {};
 };
 
 // Databases, tables and partitions. A part of State, whose rules apply.
@@ -115,6 +120,8 @@ class Catalog {
   explicit Catalog(Impl& impl) : impl_(&impl) {}
 
   // -- tables
+  size_t PartitionCount(
+      TableId table) const;  // including dropped ones; 0 if there is no such table
   absl::StatusOr<TableInfo> Create(const CreateTable& command, Now now, Unit& unit);
   absl::Status Reserve(const ReserveTable& command, Now now, Unit& unit);
   void DropReservation(const TableName& name);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/state/catalog/constraints.h"
+#include "server/state/compaction/compaction_rules.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -133,7 +134,21 @@ absl::StatusOr<TableView> Catalog::View(TableId table) const {
   view.write_ids.seq = s.published;
   view.write_ids.ids = *s.write_ids.At(row->id, s.published, row->next_write_id);
   view.txns = TxnSnapshot{s.published, *s.txns.At(s.published), TxnId()};
+  view.naming = NamingOf(*row, s.options);
+  if (const auto reads = s.reads.find(table); reads != s.reads.end()) view.reads = reads->second;
+  const auto& interrupted = s.queue.interrupted();
+  for (auto it = interrupted.lower_bound({table, CompactionId()});
+       it != interrupted.end() && it->first == table;
+       ++it) {
+    const CompactionRow& one = *s.queue.Find(it->second);
+    view.interrupted.insert(one.partition);
+    if (!IsTerminal(one.state) && one.published_seq.is_none()) view.resuming.insert(one.partition);
+  }
   return view;
+}
+
+size_t Catalog::PartitionCount(TableId table) const {
+  return FindTable(table) == nullptr ? 0 : impl_->registry.Partitions(table).size();
 }
 
 std::vector<TableInfo> Catalog::Tables(const std::string& database,

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/state/compaction/compaction_rules.h"
+#include "server/state/compaction/install_lock.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -59,7 +60,8 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
 
 absl::Status CheckOverrides(const TableRow& table,
                             CompactionType type,
-                            const Properties& overrides) {
+                            Properties overrides) {
+  overrides.erase(kMergeAfterProperty);
   if (overrides.empty()) return absl::OkStatus();
   if (table.kind != TableKind::kFullAcid) {
     return TableMayNot(table.name,
@@ -374,6 +376,12 @@ absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
     return NotPossible(id, "continue", fmt::format("claim {} {}; discard its output", claim, how));
   };
   if (row->claim != claim) return lost(fmt::format("was superseded by claim {}", row->claim));
+  if (row->state == CompactionState::kCancelled) {
+    const absl::Status error = lost("has ended, the compaction is CANCELLED");
+    auto metadata = MetadataOf(error);
+    metadata["state"] = "CANCELLED";
+    return MakeError(ReasonOf(error), MessageOf(error), metadata);
+  }
   if (row->state != CompactionState::kWorking) {
     return lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
   }
@@ -448,10 +456,11 @@ absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now,
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
   NoteActiveWorker(s, row.worker, now);
-  if (row.bytes == command.bytes) return absl::OkStatus();
-  row.bytes = command.bytes;
-  s.queue.Save(std::move(row), unit);
-  return absl::OkStatus();
+  if (row.bytes != command.bytes) {
+    row.bytes = command.bytes;
+    s.queue.Save(row, unit);
+  }
+  return command.lock ? LockForInstall(s, row, command.queue, now, unit) : absl::OkStatus();
 }
 
 absl::Status Compactions::Publish(const PublishCompaction& command, Now now, Unit& unit) {

@@ -12,11 +12,16 @@ const CompactionRow* CompactionQueue::Find(CompactionId id) const {
 }
 
 void CompactionQueue::Link(const CompactionRow& row) {
+  const bool last_holds = row.state == CompactionState::kWorking ||
+                          row.state == CompactionState::kRefused || !row.published_seq.is_none();
+  if (row.claim > (last_holds ? 1 : 0) && row.state != CompactionState::kSucceeded)
+    interrupted_.emplace(row.table, row.id);
   by_object_[{row.table, row.partition}].insert(row.id);
   by_state_[row.state].insert(row.id);
 }
 
 void CompactionQueue::Unlink(const CompactionRow& row) {
+  interrupted_.erase({row.table, row.id});
   const auto it = by_object_.find({row.table, row.partition});
   it->second.erase(row.id);
   if (it->second.empty()) by_object_.erase(it);

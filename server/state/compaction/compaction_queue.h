@@ -28,6 +28,8 @@ class CompactionQueue {
     return *by_object_.at({row.table, row.partition}).rbegin() == row.id;
   }
   std::vector<CompactionId> OfTable(TableId table) const;  // ascending by id
+  // Those with a claim that ended without a result, unless a later one has been cleaned.
+  const std::set<std::pair<TableId, CompactionId>>& interrupted() const { return interrupted_; }
   // Those of the command's filter, ascending. `table`: the one that the command names, if it names
   // one. Looks at nothing that id, object, table, states (without any of these) or page rule out.
   std::vector<CompactionRow> List(const ListCompactions& command, TableId table) const;
@@ -46,6 +48,7 @@ class CompactionQueue {
   std::map<CompactionId, CompactionRow> rows_;
   std::map<std::pair<TableId, std::string>, std::set<CompactionId>> by_object_;
   std::map<CompactionState, std::set<CompactionId>> by_state_;
+  std::set<std::pair<TableId, CompactionId>> interrupted_;
   mutable int64_t looks_ = 0;  // rows that List held against a filter
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/text.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::state {
 
@@ -54,7 +55,8 @@ const CompactionRow* FindDuplicate(std::span<const CompactionRow> of_object,
     if (row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking)
       return &row;
     const bool did_as_much = type != CompactionType::kRebalance &&
-                             (row.type != CompactionType::kMinor || row.type == type);
+                             (row.type != CompactionType::kMinor ||
+                              (row.type == type && !row.properties.contains(kMergeAfterProperty)));
     if (row.state == CompactionState::kReadyForCleaning && did_as_much &&
         row.highest_write_id >= highest_write_id) {
       return &row;

@@ -61,6 +61,8 @@ struct HeartbeatCompaction {
   CompactionId id;
   int64_t claim = 0;
   CompactionBytes bytes;
+  bool lock = false;   // asks for EXCLUSIVE on the partition; kStoreBusy: not yet
+  bool queue = false;  // the request waits, until a heartbeat with `lock` alone
 };
 struct PublishCompaction {
   CompactionId id;

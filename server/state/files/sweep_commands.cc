@@ -40,6 +40,8 @@ std::map<TableId, std::set<std::string>> Files::UsedSince(CommitSeq since) const
     used[table].insert(partition);
   for (const auto& [table, partition] : impl_->files.erasures().Since(since))
     used[table].insert(partition);
+  for (const auto& [table, id] : impl_->queue.interrupted())
+    used[table].insert(impl_->queue.Find(id)->partition);
   return used;
 }
 

@@ -12,6 +12,7 @@ absl::StatusOr<WriteIdSnapshot> HiveClients::WriteIdsUnder(TableId table,
                                                            const ValidIds& txns) const {
   const Impl& s = *impl_;
   const TableRow& row = *s.registry.Find(table);
+  ++impl_->reads[table];
   // The reply waits for the open unit, so the list includes it.
   WriteIdSnapshot list{.table = row.name, .table_id = table, .seq = s.published};
   ValidIds& ids = list.ids;

@@ -187,6 +187,7 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
       return InvalidField("tables", "their lists are too long for one reply; use several calls");
     }
     s.pins.Name(command.txn, txn->row.snapshot_seq, table->id);
+    if (s.registry.Find(table->id) != nullptr) ++s.reads[table->id];
     const auto known = command.known.find(table->id);
     auto [list, version] =
         s.ListOf(*table, *txn, known == command.known.end() ? CommitSeq() : known->second);

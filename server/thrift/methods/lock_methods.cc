@@ -62,6 +62,11 @@ void SetLockState(const Response& response, hive::LockResponse* result) {
   if (!response.reason().empty()) result->__set_errorMessage(response.reason());
 }
 
+void CheckIfGranted(Caller& caller, const hive::LockResponse& result) {
+  if (result.state == hive::LockState::ACQUIRED && caller.reader() == Reader::kTrino)
+    Check(caller.shared().read_guard.CheckGranted(LockId(result.lockid)));
+}
+
 }  // namespace
 
 v1::WriteOperation OperationOf(hive::DataOperationType::type type) {
@@ -128,6 +133,7 @@ void LockMethods::lock(hive::LockResponse& result, const hive::LockRequest& give
       });
   result.lockid = response.lock_id();
   SetLockState(response, &result);
+  CheckIfGranted(caller_, result);
   if (std::ranges::count(given.component, hive::LockType::EXCLUSIVE, &hive::LockComponent::type) ==
       0)
     return;
@@ -145,6 +151,7 @@ void LockMethods::check_lock(hive::LockResponse& result, const hive::CheckLockRe
   request.set_lock_id(given.lockid);
   result.lockid = given.lockid;
   SetLockState(caller_.Call<v1::CheckLockResponse>(request), &result);
+  CheckIfGranted(caller_, result);
   // Trino calls this in a loop without a pause.
   if (result.state == hive::LockState::WAITING) caller_.Pause();
 }

@@ -10,6 +10,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::compact {
 namespace {
@@ -74,8 +75,10 @@ class MisreadFinder {
       return std::string();
     }
     SKEP_ASSIGN_OR_RETURN(const Contents contents, List(name));
-    // A base with a manifest is complete, so it has the right rows.
-    if (contents.visible.empty() || (is_base && contents.has_manifest)) return std::string();
+    // A base with a manifest is complete, so it has the right rows. On S3 its files come and go one
+    // by one.
+    const bool is_whole = is_base && contents.has_manifest && !fs::IsObjectStore(dir_);
+    if (contents.visible.empty() || is_whole) return std::string();
     return fmt::format("Trino would read {}, the output of an aborted compaction", name.name);
   }
 

@@ -10,6 +10,9 @@ namespace skep {
 // Hive's prefix for them, in WITH OVERWRITE TBLPROPERTIES and in a Thrift request.
 inline constexpr std::string_view kOverridePrefix = "tblprops.";
 
+// Set by the initiator: a minor compaction may leave alone the deltas up to this write id.
+inline constexpr char kMergeAfterProperty[] = "skep.compaction.after.write.id";
+
 // Those that only say how an ORC file is written. Others could change how the inputs are read.
 inline bool MayCompactionOverride(std::string_view key) {
   constexpr std::string_view kKeys[] = {"orc.compress",

@@ -163,6 +163,19 @@ TEST_F(InitiatorTest, LooksAtEachPartitionOnItsOwn) {
   EXPECT_EQ(world_.Compactions()[0].partition, "p=a");
 }
 
+TEST_F(InitiatorTest, EnqueuesFirstWhatCostsReadersMost) {
+  for (const auto& [name, deltas] : {std::pair("few", 11), {"many", 13}, {"read", 11}}) {
+    world_.CreateTable(name);
+    Insert(name, deltas);
+  }
+  world_.Rows(world_.Open(), "read");
+  Initiator initiator(Defaults(), world_.port, world_.executor, world_.clock, world_.fs);
+  world_.RunOnce(initiator);
+  std::vector<std::string> order;
+  for (const CompactionRow& row : world_.Compactions()) order.push_back(row.name.table);
+  EXPECT_THAT(order, ElementsAre("read", "many", "few"));
+}
+
 TEST_F(InitiatorTest, HonoursNoAutoCompaction) {  // IN-9
   world_.CreateTable("t", "", {{"NO_AUTO_COMPACTION", "true"}});
   Insert("t", 12);

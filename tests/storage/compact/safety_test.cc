@@ -35,7 +35,7 @@ TEST_F(SafetyTest, RefusesAnOutputWithOtherRowIds) {
     CompactionRequest request = Request(CompactionType::kMajor, "3:::");
     request.at_step = [&](std::string_view step) {
       if (step != kStepSealed) return;
-      const std::string output = ".skep-tmp-9/base_0000003_v0000009";
+      const std::string output = ".skep-tmp-9/base_0000003";
       EXPECT_TRUE(std::filesystem::remove(root_ / (output + "/bucket_00000")));
       Write(output, events);
     };
