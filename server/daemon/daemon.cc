@@ -61,6 +61,7 @@ Daemon::StartResult Daemon::Start() {
   }
   StartDuties();
   trash_->Start();
+  KeepReviewingWatermarks(ExecutorFor("marks"));
   if (term_ != nullptr) KeepPublishingSuspendedTables(ExecutorFor("failover"));
   server_->port().Post([this] { health_->SetServing(true); });
   notifier_.Ready("serving on " + JoinText(server_->endpoints(), ", "));
@@ -112,13 +113,24 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     failed_ = true;
     Signals::RaiseFatal();
   });
-  server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
+  duties::TableChecker::Options checks;
+  watermarks_ = std::make_unique<duties::Watermarks>(
+      duties::Watermarks::Options{
+          settings_.warehouse.roots, facts_.store_id, checks.many_partitions},
+      ExecutorFor("marks"),
+      fs_);
+  if (backend_.UnreviewedRestore().empty())
+    checks.is_current = std::bind_front(&duties::Watermarks::Agrees, watermarks_.get());
+  server_->core().OnEvents([this](const auto& events) {
+    activity_.Record(events);
+    watermarks_->Note(server_->core().state(), events);
+  });
   port_ = std::make_unique<LoopCommandPort>(*server_);
   // A store without tables has none to check.
   const int threads =
       server_->core().state().files().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
   checker_ = std::make_unique<duties::TableChecker>(
-      duties::TableChecker::Options(), *port_, ExecutorFor("checker", threads), fs_);
+      std::move(checks), *port_, ExecutorFor("checker", threads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this)));
   return kExitOk;
@@ -150,6 +162,13 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
   });
   executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
                   [this, &executor] { KeepPublishingSuspendedTables(executor); });
+}
+
+void Daemon::KeepReviewingWatermarks(Executor& executor) {
+  server_->port().Run(
+      [this](state::State& state, state::Now, state::Unit&) { watermarks_->Review(state); });
+  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
+                  [this, &executor] { KeepReviewingWatermarks(executor); });
 }
 
 ExitCode Daemon::Serve(absl::Status* status) {

@@ -24,6 +24,7 @@
 #include "server/daemon/process/leased_file_system.h"
 #include "server/discovery/partition_manager.h"
 #include "server/duties/checks/table_checker.h"
+#include "server/duties/checks/watermarks.h"
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
 #include "server/duties/trash/trash_keeper.h"
@@ -99,6 +100,7 @@ class Daemon {
   ExitCode OpenLoop(absl::Status* status);
   void RecoverAtStart(state::State& state, state::Now now, state::Unit& unit);
   void KeepPublishingSuspendedTables(Executor& executor);
+  void KeepReviewingWatermarks(Executor& executor);
   ExitCode Serve(absl::Status* status);
   // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
@@ -154,6 +156,7 @@ class Daemon {
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;
   std::unique_ptr<LoopCommandPort> port_;
+  std::unique_ptr<duties::Watermarks> watermarks_;
   std::unique_ptr<duties::TableChecker> checker_;
   std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;

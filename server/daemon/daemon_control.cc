@@ -85,6 +85,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   thrift_.reset();
   if (term_ == nullptr) StopDuties(deadline);
   if (term_ == nullptr) roots_.Flush(std::chrono::seconds(1));
+  watermarks_->Flush(std::chrono::seconds(1));
   // An executor that stops drops its tasks, which would leave a pass unfinished.
   for (const absl::Notification& stopped : duties_stopped_) stopped.WaitForNotification();
   for (const auto& [name, executor] : executors_) executor->Stop();

@@ -1,5 +1,6 @@
 """A daemon whose storage does not answer for some tables."""
 
+import shutil
 import signal
 import subprocess
 import threading
@@ -81,7 +82,7 @@ class Queries(SlowStorageTest):
 
 
 class LargeTable(SlowStorageTest):
-    def test_a_partition_is_read_before_the_others_are_checked(self) -> None:
+    def test_the_first_write_waits_for_the_check_unless_the_store_is_known_to_be_current(self) -> None:
         table = "default.large"
         location = f"{self.warehouse.root}/default.db/large"
         self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
@@ -89,14 +90,25 @@ class LargeTable(SlowStorageTest):
         with self.server.lock:
             self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
         self.ctl("register", "table", table, location)
-        self.stop_daemon()
+        self.kill_at_watermark(1)
+        shutil.copytree(self.home / "store", self.home / "older")
         _, released = self.stall_all("prefix=.*/p=999/(&|$)")
         self.start_daemon()
+        self.ctl("sql", f"INSERT INTO {table} VALUES (8, '998')")
+        self.kill_at_watermark(2)
+
+        shutil.rmtree(self.home / "store")
+        (self.home / "older").rename(self.home / "store")
+        self.start_daemon()
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = '0'"), "7\n")
-        insert = ("sql", f"INSERT INTO {table} VALUES (8, '0')")
+        insert = ("sql", f"INSERT INTO {table} VALUES (9, '0')")
         times_out(self.try_ctl, "has not been checked", *insert)
         released.set()
-        self.ctl(*insert)
+        self.fails("TABLE_AHEAD_OF_STORE", *insert)
+
+    def kill_at_watermark(self, write_id: int) -> None:
+        wait_for(lambda: any(b"\nwrite id %d\n" % write_id in data for data, _ in list(self.server.objects.values())), "the watermark")
+        self.daemon.stop(signal.SIGKILL)
 
 
 class Stops(SlowStorageTest):

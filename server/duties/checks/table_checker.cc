@@ -70,7 +70,17 @@ void TableChecker::Begin(const state::State& state, TableId table) {
   if (stopped_ || entry == tables_.end() || entry->second.running || !ProgressIn(state, table))
     return;
   entry->second.running = true;
-  executor_.Post([this, target = TargetOf(state, table)] { Descend(target, 0, {""}); });
+  const bool is_large = state.catalog().PartitionCount(table) > options_.many_partitions;
+  executor_.Post([this,
+                  is_large,
+                  target = TargetOf(state, table),
+                  row = *state.catalog().FindTable(table),
+                  highest_txn = entry->second.highest_txn] {
+    if (!is_large || !options_.is_current || !options_.is_current(row, highest_txn))
+      return Descend(target, 0, {""});
+    InLoop(row.id,
+           [then = Concluding(row.id)](state::State& now) mutable { then(now, absl::OkStatus()); });
+  });
 }
 
 bool TableChecker::Await(const state::State& state,

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -32,13 +33,20 @@ class TableChecker {
  public:
   struct Options {
     size_t many_partitions = 1'000;  // a table with no more is checked as a whole first
+    // For larger ones, on the executor: whether the store is known to be current. As
+    // Watermarks::Agrees.
+    std::function<bool(const TableRow&, TxnId)> is_current = nullptr;
   };
   // Called inside a command, so it may only post or notify.
   using Waiter = std::function<void()>;
 
   // The references must outlive the checker, which must outlive the executor's tasks.
   TableChecker(Options options, CommandPort& port, Executor& executor, fs::FileSystem& fs)
-      : options_(options), port_(port), executor_(executor), fs_(fs), lister_(executor, fs) {}
+      : options_(std::move(options)),
+        port_(port),
+        executor_(executor),
+        fs_(fs),
+        lister_(executor, fs) {}
 
   // Suspends every table, or `only` some, until it has been checked. For the start.
   void SuspendTables(state::State& state, const std::optional<std::vector<TableId>>& only = {});

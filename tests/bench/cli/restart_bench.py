@@ -23,6 +23,7 @@ from mock_server import Reply, Request
 from warehouses import environment_without_settings, warehouse_on_mock_s3
 
 FLOOR = 2.0  # seconds from `daemon.ready` to the rows of the small table
+WRITE_FLOOR = 4
 
 
 class LargeS3(MockS3):
@@ -38,8 +39,16 @@ class LargeS3(MockS3):
         with self.lock:
             return self.serve(request)
 
+    def serve_object(self, request: Request, key: str) -> Reply:
+        existed, reply = key in self.objects, super().serve_object(request, key)
+        if key in self.objects and not existed:
+            bisect.insort(self.index, key)
+        elif existed and key not in self.objects:
+            del self.index[bisect.bisect_left(self.index, key)]
+        return reply
+
     def list_objects(self, query: dict[str, str]) -> Reply:
-        if len(self.index) != len(self.objects):  # nothing is deleted here
+        if len(self.index) != len(self.objects):  # after a change in bulk
             self.index = sorted(self.objects)
         prefix, limit = query.get("prefix", ""), int(query.get("max-keys", 1000))
         at = bisect.bisect_left(self.index, query.get("continuation-token", prefix))
@@ -118,8 +127,11 @@ def main() -> None:
             use("read one partition of the large table", "SELECT k FROM large WHERE p = '0'", "7")
             busy = use("then read the small table, while the large one is checked", "SELECT k FROM small", "7")
         with start():
-            use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "")
-    sys.exit(0 if max(small, busy) <= FLOOR else "below the floor")
+            small_write = use("write the small table", "INSERT INTO small VALUES (8)", "")
+        with start():
+            ratio = use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "") / small_write
+    print(f"first write, large / small: {ratio:.2f} (floor {WRITE_FLOOR}, goal 2)")
+    sys.exit(0 if max(small, busy) <= FLOOR and ratio <= WRITE_FLOOR else "below the floor")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/base/thread_annotations.h>
+#include <absl/synchronization/mutex.h>
+
+#include "server/state/events.h"
+#include "server/state/state.h"
+#include "storage/base/executor.h"
+#include "storage/fs/file_system.h"
+
+namespace skep::duties {
+
+// Keeps the last write id of each table with many partitions in a file of its warehouse root. A
+// store that agrees with this file is not an older copy, so the table can be used after a start
+// without listing it.
+//
+// The file is replaced as soon as a write id has been issued or a compaction has committed. Nothing
+// waits for that: after a kill in between, the two disagree and the table is listed.
+class Watermarks {
+ public:
+  struct Options {
+    std::vector<std::string> roots;
+    uint64_t store_id = 0;
+    size_t many_partitions = 0;  // a table with no more has no file
+  };
+
+  // The references must outlive this, which must outlive the tasks of the single-threaded executor.
+  Watermarks(Options options, Executor& executor, fs::FileSystem& fs)
+      : options_(std::move(options)), executor_(executor), fs_(fs) {}
+
+  // On the loop's thread, after each write batch.
+  void Note(const state::State& state, const std::vector<state::Event>& events);
+  // Likewise, now and then. Notices the checks that have ended, and repeats what has failed.
+  void Review(const state::State& state);
+
+  // The rest is thread-safe. `highest_txn` is the store's at the start.
+  bool Agrees(const TableRow& table, TxnId highest_txn) const;
+  // Waits at most `limit` for the files to be written.
+  void Flush(std::chrono::milliseconds limit);
+
+ private:
+  // Empty for a table outside the roots.
+  std::string PathOf(const TableRow& table) const;
+  void Update(const state::State& state, TableId table, bool changed);
+  // Empty `contents` remove the file.
+  void Put(const std::string& path, std::string contents);
+  void WritePending();
+
+  struct Kept {
+    std::string path;
+    bool in_service = false;
+  };
+
+  const Options options_;
+  Executor& executor_;
+  fs::FileSystem& fs_;
+  std::map<TableId, Kept> kept_;  // used on the loop's thread
+  absl::Mutex mutex_;
+  std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
+  bool idle_ ABSL_GUARDED_BY(mutex_) = true;
+  bool failing_ = false;  // used on the executor
+};
+
+}  // namespace skep::duties
