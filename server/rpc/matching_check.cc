@@ -61,14 +61,13 @@ absl::Status RefuseMatching(const TableRow& table,
                             const std::string& harm) {
   return table::CannotAlter(
       table.name,
-      fmt::format(
-          "older files rely on how its columns are matched: in {}, {}. First {}. If the table "
-          "shows wrong "
-          "values now, do not rewrite it, but also set the property {} to true in this statement",
-          Printable(path),
-          harm,
-          AdviceToRewrite(table),
-          kForceMatchingProperty));
+      fmt::format("older files rely on how its columns are matched: in {}, {}. If the table shows "
+                  "wrong values now, also set the property {} to true in this statement. If it "
+                  "shows the right ones, first {}",
+                  Printable(path),
+                  harm,
+                  kForceMatchingProperty,
+                  AdviceToRewrite(table)));
 }
 
 absl::Status CheckFilesMatch(fs::FileSystem& fs,

@@ -113,6 +113,15 @@ class Catalog(DaemonTest):
                 row |= {new: value} if kind in ("rename", "add") else {}
                 self.assertEqual(self.read(table), [row])
 
+    def test_no_rewrite_is_advised_that_would_not_help(self):
+        self.insert(table := self.create("a int, b int"), [{"a": 1, "b": 2}])
+        rename, add = ("--rename-column", "b=old"), ("--add-columns", "b int")
+        self.fails("each change in a statement of its own", "alter", "table", table, *rename, *add, "--yes")
+        self.ctl("alter", "table", table, *rename, "--yes")
+        self.ctl("sql", re.search(r"INSERT .*FROM \w+\.\w+", self.try_ctl("alter", "table", table, *add).stderr)[0])
+        self.ctl("alter", "table", table, *add)
+        self.assert_rows(table, [{"a": 1, "old": 2, "b": None}])
+
     def test_the_advice_covers_a_partition_without_rows(self):
         self.insert(table := self.create("a int", "--partitioned-by", "p int"), [{"a": 1, "p": 1}, {"a": 2, "p": 2}])
         self.ctl("sql", f"DELETE FROM {table} WHERE a = 2; ALTER TABLE {table} CHANGE a b int; INSERT OVERWRITE TABLE {table} SELECT * FROM {table}")

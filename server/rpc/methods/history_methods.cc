@@ -78,7 +78,7 @@ std::string DescribeBreakingChange(const FormerColumns& past, const FormerColumn
                        : fmt::format("the column `{}` was dropped", before->name);
   }
   if (after == later.columns.end() || after->name != before->name)
-    return fmt::format("the column `{}` changed its position", before->name);
+    return fmt::format("the column `{}` changed its position or its name", before->name);
   return fmt::format("the column `{}` went from {} to {}",
                      before->name,
                      before->type.ToString(),

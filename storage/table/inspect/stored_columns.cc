@@ -136,9 +136,11 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
     moves |= origin && *origin != i;
   }
   std::string advice = "Create another table and copy the rows";
-  if (!(matching_ == ColumnMatching::kName ? renames : moves)) {  // an earlier change is in the way
+  if (!(matching_ == ColumnMatching::kName ? renames : moves)) {  // another change is in the way
+    const bool is_current = NamesOfColumns(seen_.back()) == NamesOfColumns(table_.schema.columns);
     if (IsTransactional(table_.kind) && names_in_files())
-      advice = "First " + AdviceToRewrite(table_);
+      advice = is_current ? "Make each change in a statement of its own"
+                          : "First " + AdviceToRewrite(table_);
   } else if (IsTransactional(table_.kind) &&
              (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet)) {
     advice = renames && moves ? "Rename in a statement of its own"

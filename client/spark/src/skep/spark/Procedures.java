@@ -117,7 +117,8 @@ final class Procedures {
         throw new SkepException("OPERATION_NOT_ALLOWED", table + " cannot go back to version " + past.getVersion()
             + ", because " + String.join(", and ", past.getBreakingChangesList())
             + "; SET spark.sql.sources.partitionOverwriteMode = static, and use INSERT OVERWRITE with VERSION AS OF. "
-            + "Instead of *, list the present columns in their order, with NULL for new ones");
+            + "Instead of *, list the present columns in their order, each by the name that it had in that version, "
+            + "with NULL for those added since");
       }
       // Without the select, Spark would resolve the source and the target together, and give both the same options.
       session.read().option(SkepTable.ROWS_OF_VERSION, past.getVersion()).table(sqlName()).select("*")
