@@ -1,6 +1,7 @@
 #include "client/ingest/column_names.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
@@ -9,6 +10,7 @@
 #include "client/ingest/query_output.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
+#include "storage/model/column_index.h"
 #include "storage/model/quote.h"
 #include "storage/model/table.h"
 
@@ -46,13 +48,28 @@ std::optional<size_t> FindColumnByName(const std::vector<Column>& columns, std::
   return std::ranges::find_if(columns, alike) - columns.begin();
 }
 
+std::vector<std::optional<size_t>> FindColumnsByName(const std::vector<Column>& columns,
+                                                     const std::vector<std::string>& names) {
+  const ColumnIndex exact(columns);
+  std::unordered_map<std::string, std::optional<size_t>> alike = {{"", std::nullopt}};
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const auto [entry, is_new] = alike.emplace(LettersAndDigits(columns[i].name), i);
+    if (!is_new) entry->second.reset();
+  }
+  std::vector<std::optional<size_t>> indices;
+  for (const std::string& name : names) {
+    const size_t index = exact.PositionOf(AsciiLower(TrimBlanks(name)));
+    indices.push_back(index < columns.size() ? index : alike[LettersAndDigits(name)]);
+  }
+  return indices;
+}
+
 std::vector<std::string> NamesInHeader(const std::vector<std::string>& header,
                                        const std::vector<Column>& columns) {
   const std::optional<std::vector<std::string>> bare = WithoutTablePrefixes(header);
-  const auto is_column = [&](const std::string& name) {
-    return FindColumnByName(columns, name).has_value();
-  };
-  return bare && std::ranges::none_of(header, is_column) ? *bare : header;
+  const auto is_column = [](const std::optional<size_t>& index) { return index.has_value(); };
+  return bare && std::ranges::none_of(FindColumnsByName(columns, header), is_column) ? *bare
+                                                                                     : header;
 }
 
 absl::StatusOr<format::Cast> CastForInput(const std::string& place,
@@ -85,23 +102,25 @@ absl::StatusOr<std::vector<std::optional<size_t>>> MatchColumns(
     const std::vector<std::string>& names,
     const Target& target,
     const InputOptions& options) {
-  std::vector<std::optional<size_t>> indices;
-  for (const std::string& name : names) {
-    const std::optional<size_t> index = FindColumnByName(target.columns, name);
+  std::vector<std::optional<size_t>> indices = FindColumnsByName(target.columns, names);
+  std::vector<int> uses(target.columns.size());
+  for (size_t i = 0; i < names.size(); ++i) {
+    const std::string& name = names[i];
+    const std::optional<size_t>& index = indices[i];
     if (!index && !TrimBlanks(name).empty() && !options.ignore_extra_columns) {
       return UnknownColumnError(place, name, target.columns);
     }
-    if (index && std::ranges::count(indices, index) > 0) {
+    if (index && uses[*index] > 0) {
       return InputError(place, "column `" + target.columns[*index].name + "` is named twice");
     }
-    indices.push_back(index);
+    if (index) ++uses[*index];
   }
   if (std::ranges::count(indices, std::optional<size_t>()) == std::ssize(indices)) {
     return InputError(place, "none of its columns is in the table");
   }
   std::vector<std::string> missing;
   for (size_t i = 0; i < target.columns.size(); ++i) {
-    if (std::ranges::count(indices, std::optional(i)) > 0 || target.IsSupplied(i)) continue;
+    if (uses[i] > 0 || target.IsSupplied(i)) continue;
     const std::string& name = target.columns[i].name;
     if (i < target.data_columns) {
       if (!std::ranges::binary_search(target.defaulted, static_cast<int>(i)))

@@ -20,6 +20,9 @@ std::string NormalizeColumnName(std::string_view name);
 // The column with this name in any letter case, or else the only one that differs from it just in
 // spaces and punctuation.
 std::optional<size_t> FindColumnByName(const std::vector<Column>& columns, std::string_view name);
+// The same for each of many names, in linear time.
+std::vector<std::optional<size_t>> FindColumnsByName(const std::vector<Column>& columns,
+                                                     const std::vector<std::string>& names);
 
 // The names in a header. If all are TABLE.COLUMN and none is in `columns`, they lose their tables.
 std::vector<std::string> NamesInHeader(const std::vector<std::string>& header,

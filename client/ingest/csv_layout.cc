@@ -121,9 +121,9 @@ std::optional<HeaderScore> ScoreHeader(const std::vector<SampleRow>& rows,
     const bool adjacent = rows[i].end == header.begin;
     if (columns.empty() && adjacent && 2 * rows[i].filled > header.filled) return std::nullopt;
   }
-  const int64_t named = std::ranges::count_if(
-      NamesInHeader(header.cells, columns),
-      [&](const std::string& cell) { return FindColumnByName(columns, cell).has_value(); });
+  const int64_t named =
+      std::ranges::count_if(FindColumnsByName(columns, NamesInHeader(header.cells, columns)),
+                            [](const std::optional<size_t>& found) { return found.has_value(); });
   if (!columns.empty() && named == 0) return std::nullopt;
   const int64_t alike = std::count_if(
       rows.begin() + static_cast<int64_t>(index), rows.end(), [&](const SampleRow& row) {
