@@ -56,7 +56,9 @@ CostDecision DecideWhileQuiet(const ObjectFacts& facts,
   Decision by_hive = Decide(facts, kHiveThresholds);
   const bool major = facts.base_bytes == 0 || MinorRunsAsMajor(cost.naming, has_deletes);
   const int64_t bytes = facts.delta_bytes + (major ? facts.base_bytes : 0);
-  const bool pays = bytes / limits.large_bytes < std::ssize(cost.groups) - 1;
+  const int64_t outputs = has_deletes && !major ? 2 : 1;
+  const bool pays =
+      facts.delta_count > outputs && bytes / limits.large_bytes < std::ssize(cost.groups) - 1;
   if (by_hive.type || cost.quiet_for > kRecentPeriod || !pays) return {std::move(by_hive)};
   return {{major ? CompactionType::kMajor : CompactionType::kMinor,
            Counted(facts.delta_count, "delta directory") + ", and the writes have stopped"}};

@@ -1,6 +1,7 @@
 #include "storage/compact/installer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -86,20 +87,8 @@ class CopyingInstaller final : public Installer {
   absl::Status Install(const std::vector<std::string>& outputs,
                        const std::function<void()>& /*between*/,
                        const Action& poll) override {
-    std::vector<Copy> copies;
-    for (const std::string& name : outputs) {
-      SKEP_RETURN_IF_ERROR(CreateInTarget(name));
-      SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(BuildDir(name)));
-      for (const fs::DirEntry& entry : entries)
-        copies.push_back({fs::JoinPath(BuildDir(name), entry.name),
-                          fs::JoinPath(target_dir_, fs::JoinPath(name, entry.name))});
-    }
     const TaskRunner runner{kObjectCopyThreads, poll};
-    SKEP_RETURN_IF_ERROR(runner.Run(copies.size(), [&](const Task& task) -> absl::Status {
-      Copy& copy = copies[task.index];
-      SKEP_ASSIGN_OR_RETURN(copy.file, fs_.PrepareCopy(copy.from, copy.to, task.poll));
-      return absl::OkStatus();
-    }));
+    SKEP_ASSIGN_OR_RETURN(const std::vector<Copy> copies, PrepareCopies(outputs, runner));
     if (request_.naming == OutputNaming::kTrino) SKEP_RETURN_IF_ERROR(request_.exclude_readers());
     SKEP_RETURN_IF_ERROR(runner.Run(
         copies.size(), [&](const Task& task) { return copies[task.index].file->Close(); }));
@@ -113,6 +102,28 @@ class CopyingInstaller final : public Installer {
     std::string to;
     std::unique_ptr<fs::WritableFile> file = nullptr;
   };
+
+  // Returns those that are still to be closed.
+  absl::StatusOr<std::vector<Copy>> PrepareCopies(const std::vector<std::string>& outputs,
+                                                  const TaskRunner& runner) {
+    std::vector<Copy> copies;
+    for (const std::string& name : outputs) {
+      SKEP_RETURN_IF_ERROR(CreateInTarget(name));
+      SKEP_ASSIGN_OR_RETURN(const auto entries, fs_.List(BuildDir(name)));
+      for (const fs::DirEntry& entry : entries)
+        copies.push_back({fs::JoinPath(BuildDir(name), entry.name),
+                          fs::JoinPath(target_dir_, fs::JoinPath(name, entry.name))});
+    }
+    SKEP_RETURN_IF_ERROR(runner.Run(copies.size(), [&](const Task& task) -> absl::Status {
+      Copy& copy = copies[task.index];
+      SKEP_ASSIGN_OR_RETURN(copy.file, fs_.PrepareCopy(copy.from, copy.to, task.poll));
+      // The manifest comes early. It warns that a stalled worker may still complete the others.
+      if (!acid::IsHiddenName(fs::BaseName(copy.to))) return absl::OkStatus();
+      return std::exchange(copy.file, nullptr)->Close();
+    }));
+    std::erase_if(copies, [](const Copy& copy) { return copy.file == nullptr; });
+    return copies;
+  }
 };
 
 }  // namespace

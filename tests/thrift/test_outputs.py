@@ -139,7 +139,7 @@ class SeveralFilesOnS3(FaultTest, EndpointTest):
         self.await_success(table, 41)
 
     def test_a_query_that_waited_for_a_killed_worker_does_not_read_half_a_base(self):
-        client, table = self.connect(), self.queue()
+        client, table = self.connect(), self.queue("--set", "NO_CLEANUP=true")
         self.stall(f"POST .*/{table[2:]}/base_.*/bucket_00001.uploadId")
         worker = self.start_worker()
         wait_for(lambda: len(self.base_files(table)) == 2, "two files")
@@ -151,11 +151,27 @@ class SeveralFilesOnS3(FaultTest, EndpointTest):
         with self.assertRaisesRegex(Exception, "output of an aborted compaction"):
             client.check_lock(hive.CheckLockRequest(lock.lockid))
         client.abort_txn(hive.AbortTxnRequest(txn))
+        self.ctl("set", "properties", table, "--unset", "NO_CLEANUP")
         self.start_worker()
         wait_for(lambda: "ready for cleaning" in (shown := self.ctl("show", "compactions", table)) or "succeeded" in shown, "the end")
         self.assertEqual(len(self.base_files(table)), 3)
         self.assertEqual(client.lock(lock_request(txn := self.open(client), table)).state, hive.LockState.ACQUIRED)
         client.abort_txn(hive.AbortTxnRequest(txn))
+
+    def test_no_query_begins_while_a_worker_without_a_claim_could_complete_its_files(self):
+        client, table = self.connect(), self.queue("--set", "NO_CLEANUP=true")
+        stalls = [self.stall(f"POST .*/{table[2:]}/base_.*/bucket_0000{bucket}.uploadId") for bucket in range(3)]
+        self.start_worker()
+        self.assertTrue(all(arrived.wait(60) for arrived, _ in stalls))
+        (entry,) = json.loads(self.ctl("show", "compactions", table, "--json"))["compactions"]
+        self.ctl("cancel", "compaction", entry["compactionId"])
+        with self.assertRaisesRegex(Exception, "output of an aborted compaction"):
+            client.lock(lock_request(txn := self.open(client), table))
+        client.abort_txn(hive.AbortTxnRequest(txn))
+        self.ctl("set", "properties", table, "--unset", "NO_CLEANUP")
+        for _, released in stalls:
+            released.set()
+        self.await_success(table)
 
     def test_the_finished_files_outlast_a_kill_and_a_restart(self):
         for kind in "acid", "parquet":

@@ -82,7 +82,7 @@ class Kills(RemoteTest, EndpointTest):
         worker.stop(signal.SIGKILL)
 
     def run_rounds(self, *options):
-        seed = int(os.environ.get("SKEP_TEST_SEED", 1))
+        seed = int(os.environ.get("SKEP_TEST_SEED", "1"))
         chance, stop, self.committed = random.Random(seed), threading.Event(), 0
         table = self.create("k int, v int", "--clustered-by", "k", "--buckets", BUCKETS, *options)
         self.append(table)
@@ -90,7 +90,7 @@ class Kills(RemoteTest, EndpointTest):
         with ThreadPoolExecutor() as pool:
             readers = [pool.submit(self.keep_reading, table, stop) for _ in range(2)]
             try:
-                for _ in range(int(os.environ.get("SKEP_TEST_STEPS", 3))):
+                for _ in range(int(os.environ.get("SKEP_TEST_STEPS", "3"))):
                     self.append(table)
                     if not options:
                         self.ctl("sql", f"UPDATE {table} SET v = v + 1 WHERE k % 7 = {chance.randrange(7)}")

@@ -172,7 +172,7 @@ class Soak:
             for some in (tables[i : i + 100] for i in range(0, len(tables), 100)):
                 found = site.sql("; ".join(f"SELECT count(*), sum(v) FROM {table}" for table in some))
                 assert found == [[str(self.rows[table]), "0"] for table in some], some
-            assert not (errors := re.findall(r".*(?:level=error|compaction\.failed).*", site.log())), errors[:5]
+            assert not (errors := re.findall(r".*(?:Z error |compaction\.failed).*", site.log())), errors[:5]
         self.steps["compactions"] = self.source.log().count("compaction.done")
         print("all sums are exact after", ", ".join(f"{count} {name}" for name, count in self.steps.items()))
 
