@@ -49,30 +49,35 @@ std::string HarmOfMatching(const TableRow& table,
     const bool recovers = old_source.empty() && !dropped.contains(source);
     if (source == old_source || recovers) continue;
     return source.empty() ? fmt::format("`{}` would lose its values", columns[i].name)
-                          : fmt::format("`{}` would get the values stored as `{}`",
+                          : fmt::format("`{}` would show other values, those stored as `{}`",
                                         columns[i].name,
                                         Printable(source));
   }
   return "";
 }
 
-absl::Status RefuseMatching(const TableRow& table,
-                            const std::string& path,
-                            const std::string& harm) {
-  return table::CannotAlter(
-      table.name,
-      fmt::format("older files rely on how its columns are matched: in {}, {}. If the table shows "
-                  "wrong values now, also set the property {} to true in this statement. If it "
-                  "shows the right ones, first {}",
-                  Printable(path),
-                  harm,
-                  kForceMatchingProperty,
-                  AdviceToRewrite(table)));
+// Only SET takes the value that forces a change. An empty value means the same as none.
+std::string StatementToForce(const TableName& table,
+                             Properties set,
+                             const std::vector<std::string>& unset) {
+  for (const std::string& key : unset) set.emplace(key, "");
+  std::string pairs;
+  for (const auto& [key, value] : set) {
+    const std::string name = AsciiLower(key);
+    if (name == kColumnMatchingProperty || name == "parquet.column.index.access" ||
+        name == "orc.force.positional.evolution")
+      pairs += fmt::format("'{}' = '{}', ", key, Printable(value));
+  }
+  return fmt::format("ALTER TABLE {} SET TBLPROPERTIES ({}'{}' = 'true')",
+                     table.ToString(),
+                     pairs,
+                     kForceMatchingProperty);
 }
 
 absl::Status CheckFilesMatch(fs::FileSystem& fs,
                              const duties::TableFacts& facts,
-                             ColumnMatching matching) {
+                             ColumnMatching matching,
+                             const std::string& advice) {
   const TableRow& row = facts.table;
   SKEP_ASSIGN_OR_RETURN(const table::ScanOptions options, table::ScanOptionsFor(row));
   SKEP_ASSIGN_OR_RETURN(const auto format, format::MakeDataFormat(fs, row.format, row.properties));
@@ -90,7 +95,13 @@ absl::Status CheckFilesMatch(fs::FileSystem& fs,
     for (const table::ScanPiece& piece : (*scan)->pieces()) {
       SKEP_ASSIGN_OR_RETURN(const std::vector<Column> stored, columns_of(piece.file));
       const std::string harm = HarmOfMatching(row, stored, matching);
-      if (!harm.empty()) return RefuseMatching(row, piece.file.path, harm);
+      if (harm.empty()) continue;
+      return table::CannotAlter(
+          row.name,
+          fmt::format("older files rely on how its columns are matched: in {}, {}. {}",
+                      Printable(piece.file.path),
+                      harm,
+                      advice));
     }
   }
   return absl::OkStatus();
@@ -132,11 +143,15 @@ absl::Status RunIfFilesMatch(const Dependencies& dependencies,
     return command(state, now, unit);
   };
   const ColumnMatching matching = MatchingAfter(facts.table, set, unset);
+  const std::string advice = fmt::format(
+      "If the table shows the right values now, first {}. Only if it shows wrong ones, run {}",
+      AdviceToRewrite(facts.table),
+      StatementToForce(table, set, unset));
   LookThenRun(
       dependencies,
       context,
-      [&fs = dependencies.fs, facts = std::move(facts), matching] {
-        return CheckFilesMatch(fs, facts, matching);
+      [&fs = dependencies.fs, facts = std::move(facts), matching, advice] {
+        return CheckFilesMatch(fs, facts, matching, advice);
       },
       apply,
       std::move(reply));

@@ -113,6 +113,14 @@ class Catalog(DaemonTest):
                 row |= {new: value} if kind in ("rename", "add") else {}
                 self.assertEqual(self.read(table), [row])
 
+    def test_the_advice_undoes_a_forced_matching(self):
+        self.insert(table := self.create("a int, b int", *KINDS["parquet"]), [{"a": 1, "b": 2}])
+        self.ctl("alter", "table", table, "--drop-column", "a", "--yes")
+        self.ctl("set", "properties", table, "parquet.column.index.access=true", "skep.column.matching.force=true")
+        error = self.fails("wrong ones", "sql", f"ALTER TABLE {table} UNSET TBLPROPERTIES ('parquet.column.index.access')")
+        self.ctl("sql", re.search(r"run (ALTER .*?\))", error)[1])
+        self.assert_rows(table, [{"b": 2}])
+
     def test_no_rewrite_is_advised_that_would_not_help(self):
         self.insert(table := self.create("a int, b int"), [{"a": 1, "b": 2}])
         rename, add = ("--rename-column", "b=old"), ("--add-columns", "b int")
