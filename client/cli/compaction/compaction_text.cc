@@ -15,7 +15,7 @@ std::string PercentAndTimeLeft(const v1::Compaction& compaction, Timestamp now) 
   const v1::CompactionBytes& bytes = compaction.bytes();
   const int64_t done = bytes.copied() + bytes.rewritten();
   const auto elapsed = now - wire::TimeOf(compaction.start_time()).value_or(now);
-  if (compaction.state() != v1::COMPACTION_STATE_WORKING || done <= bytes.total() / 1000 ||
+  if (compaction.state() != v1::COMPACTION_STATE_WORKING || done <= bytes.total() / 10 ||
       done >= bytes.total() || elapsed < std::chrono::seconds(1))
     return PercentDone(bytes);
   const double ratio = static_cast<double>(bytes.total() - done) / static_cast<double>(done);

@@ -13,7 +13,7 @@ namespace skep::cli {
 // "42%"
 std::string PercentDone(const v1::CompactionBytes& bytes);
 
-// "42%, 3m left" for one that has run for a while, and otherwise as PercentDone.
+// "42%, 3m left" for one that is past its slow first tenth, and otherwise as PercentDone.
 std::string PercentAndTimeLeft(const v1::Compaction& compaction, Timestamp now);
 
 // ", 1.5 MB copied, 20 KB rewritten"
