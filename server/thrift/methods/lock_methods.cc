@@ -133,7 +133,10 @@ void LockMethods::lock(hive::LockResponse& result, const hive::LockRequest& give
       });
   result.lockid = response.lock_id();
   SetLockState(response, &result);
-  CheckIfGranted(caller_, result);
+  if (std::ranges::count(given.component,
+                         hive::DataOperationType::SELECT,
+                         &hive::LockComponent::operationType) > 0)
+    CheckIfGranted(caller_, result);
   if (std::ranges::count(given.component, hive::LockType::EXCLUSIVE, &hive::LockComponent::type) ==
       0)
     return;
