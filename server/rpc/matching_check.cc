@@ -11,6 +11,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/data_format.h"
+#include "storage/model/errors.h"
 #include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/column_rules.h"
