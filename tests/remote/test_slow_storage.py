@@ -106,6 +106,12 @@ class LargeTable(SlowStorageTest):
         released.set()
         self.fails("TABLE_AHEAD_OF_STORE", *insert)
 
+        self.stop_daemon()
+        with self.server.lock:
+            self.server.objects = {key: value for key, value in self.server.objects.items() if "/p=998/delta" not in key}
+        self.start_daemon()
+        self.ctl(*insert)
+
     def kill_at_watermark(self, write_id: int) -> None:
         wait_for(lambda: any(b"\nwrite id %d\n" % write_id in data for data, _ in list(self.server.objects.values())), "the watermark")
         self.daemon.stop(signal.SIGKILL)
