@@ -394,10 +394,14 @@ absl::Status Consumer::Assign(std::span<const MessageId> starts) {
   return status;
 }
 
-void Consumer::Queue::Release() {
-  for (rd_kafka_message_t* message : held) rd_kafka_message_destroy(message);
-  held.clear();
-  polled.messages.clear();
+void Consumer::Queue::Release(size_t keep) {
+  polled.messages.erase(polled.messages.begin(),
+                        polled.messages.end() - static_cast<ptrdiff_t>(keep));
+  std::erase_if(held, [&](rd_kafka_message_t* message) {
+    if (keep > 0 && message->offset >= polled.messages.front().id.offset) return false;
+    rd_kafka_message_destroy(message);
+    return true;
+  });
   polled.ends.clear();
 }
 
@@ -440,9 +444,9 @@ absl::Status Consumer::Unpack(const rd_kafka_message_t& message, Polled* out) {
   return absl::OkStatus();
 }
 
-const Consumer::Polled& Consumer::PollQueue(Queue& queue, size_t most, bool wait) {
+const Consumer::Polled& Consumer::PollQueue(Queue& queue, size_t most, bool wait, size_t keep) {
   constexpr size_t kQuarterOfQueue = 16 << 20;
-  queue.Release();
+  queue.Release(keep);
   Polled& polled = queue.polled;
   if (!polled.error.ok()) return polled;
   if (bytes_since_wake_ >= kQuarterOfQueue) WakeFetchers();
@@ -453,19 +457,23 @@ const Consumer::Polled& Consumer::PollQueue(Queue& queue, size_t most, bool wait
     if (&queue != &queue_) WakeFetchers();
     count = rd_kafka_consume_batch_queue(queue.handle, kPollMillis, received_.data(), 1);
   }
-  queue.held.assign(received_.begin(), received_.begin() + std::max<ssize_t>(count, 0));
+  queue.held.insert(
+      queue.held.end(), received_.begin(), received_.begin() + std::max<ssize_t>(count, 0));
   if (count > 0 || wait) rd_kafka_poll(client_, 0);
   if (connections_->lost && !mode_.probing)
     polled.error = Failure(RD_KAFKA_RESP_ERR__TRANSPORT, "a broker has closed the connection");
-  for (size_t i = 0; i < queue.held.size() && polled.error.ok(); ++i)
-    polled.error = Unpack(*queue.held[i], &polled);
+  for (ssize_t i = 0; i < count && polled.error.ok(); ++i)
+    polled.error = Unpack(*received_[i], &polled);
   return polled;
 }
 
 const Consumer::Polled& Consumer::Poll(size_t most) { return PollQueue(queue_, most, true); }
 
-const Consumer::Polled& Consumer::PollPartition(int32_t partition, size_t most, bool wait) {
-  return PollQueue(partition_queues_[partition], most, wait);
+const Consumer::Polled& Consumer::PollPartition(int32_t partition,
+                                                size_t most,
+                                                bool wait,
+                                                size_t keep) {
+  return PollQueue(partition_queues_[partition], most, wait, keep);
 }
 
 }  // namespace skep::kafka

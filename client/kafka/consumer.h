@@ -87,8 +87,9 @@ class Consumer {
   absl::Status Assign(std::span<const MessageId> starts);
   // Waits a tenth of a second at most.
   const Polled& Poll(size_t most);
-  // With ConsumerMode::queues, which leaves only errors to Poll.
-  const Polled& PollPartition(int32_t partition, size_t most, bool wait);
+  // With ConsumerMode::queues, which leaves only errors to Poll. The last `keep` messages of the
+  // partition's previous poll are returned again, before the new ones.
+  const Polled& PollPartition(int32_t partition, size_t most, bool wait, size_t keep);
 
  private:
   // What librdkafka's callbacks report. Its threads may outlive the consumer.
@@ -103,7 +104,7 @@ class Consumer {
     std::vector<rd_kafka_message_s*> held;
     Polled polled;
 
-    void Release();
+    void Release(size_t keep = 0);
   };
 
   Consumer(const TopicOptions& options, const ConsumerMode& mode)
@@ -113,7 +114,7 @@ class Consumer {
   std::vector<MessageId> NotAside(std::span<const MessageId> places) const;
   absl::StatusOr<std::vector<int64_t>> Offsets(int64_t bound, int32_t partitions);
   void WakeFetchers();
-  const Polled& PollQueue(Queue& queue, size_t most, bool wait);
+  const Polled& PollQueue(Queue& queue, size_t most, bool wait, size_t keep = 0);
   absl::Status Unpack(const rd_kafka_message_s& message, Polled* out);
 
   const TopicOptions& options_;

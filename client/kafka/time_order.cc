@@ -13,12 +13,14 @@ namespace {
 // A message that is dated too late would hold back the rest of its partition, so it gets the time
 // of what follows it. It is known by a time after `now`, or by two successors that both fit before
 // it; a single one may as well be dated back.
-std::vector<int64_t> PlausibleTimes(std::span<const Message> messages, int64_t now) {
+std::vector<int64_t> PlausibleTimes(std::span<const Message> messages,
+                                    int64_t time_before,
+                                    int64_t now) {
   std::vector<int64_t> times(messages.size());
   for (size_t i = times.size(); i-- > 0;) {
     times[i] = messages[i].time.value_or(-1);
     if (i + 1 == times.size() || times[i] <= times[i + 1]) continue;
-    const int64_t before = i > 0 ? messages[i - 1].time.value_or(-1) : -1;
+    const int64_t before = i > 0 ? messages[i - 1].time.value_or(-1) : time_before;
     const bool stands_out =
         i + 2 < times.size() && times[i + 2] < times[i] && before <= times[i + 1];
     if (times[i] > now || stands_out) times[i] = times[i + 1];
@@ -38,18 +40,23 @@ absl::Status TimeOrder::Receive(int32_t partition, bool wait) {
   constexpr size_t kMessagesPerPoll = 16384;
   Lane& lane = lanes_[partition];
   SKEP_RETURN_IF_ERROR(lane.error);
-  const Consumer::Polled& polled = consumer_.PollPartition(partition, kMessagesPerPoll, wait);
+  const Consumer::Polled& polled =
+      consumer_.PollPartition(partition, kMessagesPerPoll, wait, lane.waiting.size());
   lane.waiting = polled.messages;
-  lane.times = PlausibleTimes(lane.waiting, clock_.Now().time_since_epoch().count());
+  lane.times =
+      PlausibleTimes(lane.waiting, lane.time_before, clock_.Now().time_since_epoch().count());
   lane.error = polled.error;
-  if (!lane.waiting.empty()) lane.received = lane.waiting.back().id.offset + 1;
+  if (!lane.waiting.empty())
+    lane.received = std::max(lane.received, lane.waiting.back().id.offset + 1);
   for (const MessageId& end : polled.ends) lane.received = std::max(lane.received, end.offset);
   return absl::OkStatus();
 }
 
 bool TimeOrder::IsAwaited(int32_t partition) const {
   const Lane& lane = lanes_[partition];
-  return lane.waiting.empty() && lane.received < round_.ends[partition];
+  // A message waits for the two that its time is judged by, however the polls divide them.
+  const size_t needed = lane.error.ok() ? 3 : 1;
+  return lane.waiting.size() < needed && lane.received < round_.ends[partition];
 }
 
 bool TimeOrder::IsReady(int32_t partition) const {
@@ -80,6 +87,7 @@ void TimeOrder::Release(size_t most) {
     Lane& lane = lanes_[partition];
     polled_.messages.push_back(lane.waiting.front());
     lane.returned = lane.waiting.front().id.offset + 1;
+    lane.time_before = lane.waiting.front().time.value_or(-1);
     lane.waiting = lane.waiting.subspan(1);
     if (IsAwaited(partition)) return;  // receiving more would free the messages just taken
     offer(partition);
@@ -92,7 +100,7 @@ absl::Status TimeOrder::Step(size_t most) {
   bool has_waiting = false;
   for (int32_t i = 0; i < std::ssize(lanes_); ++i) {
     Lane& lane = lanes_[i];
-    if (lane.waiting.empty()) SKEP_RETURN_IF_ERROR(Receive(i, /*wait=*/false));
+    if (lane.waiting.empty() || IsAwaited(i)) SKEP_RETURN_IF_ERROR(Receive(i, /*wait=*/false));
     if (IsAwaited(i)) awaited = i;
     has_waiting |= !lane.waiting.empty();
     const int64_t end = lane.waiting.empty() ? lane.received : round_.ends[i];

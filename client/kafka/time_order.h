@@ -39,6 +39,7 @@ class TimeOrder {
   struct Lane {
     std::span<const Message> waiting;
     std::vector<int64_t> times = {};  // to order by; the last ones are those of `waiting`
+    int64_t time_before = -1;         // of the message before `waiting`
     int64_t received = 0;             // the offset up to which the consumer has reported
     int64_t returned = 0;             // and up to which Poll has
     absl::Status error;               // that came after `waiting`

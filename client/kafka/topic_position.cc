@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "skep/stream_writer.h"
 #include "storage/base/crc32c.h"

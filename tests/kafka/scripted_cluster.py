@@ -129,6 +129,7 @@ class ScriptedCluster:
         self.offline = set()  # partitions without a leader
         self.silent = False
         self.records_per_fetch = 1000
+        self.fetch_seconds = 0
         self.fetched = {}  # the last offset that was asked for, by partition
         self.requests = []
         self.connections = []
@@ -175,6 +176,7 @@ class ScriptedCluster:
             queries = request.partitions("iqi")
             if all(p < len(self.logs) and offset == self.logs[p].end == self.fetched.get(p) for p, offset, _ in queries):
                 self.changing.wait(0.02)
+            time.sleep(self.fetch_seconds)
             answers = [self.fetch(node, partition, offset) for partition, offset, _ in queries]
         return pack("i", 0) + array([string(self.topic) + array(answers)])
 

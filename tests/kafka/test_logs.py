@@ -276,16 +276,17 @@ class Merges(ScriptedTest):
 
     def test_one_wrong_time_does_not_let_an_old_value_win(self):
         now = int(time.time() * 1000)
-        for partition, millis, per_fetch in [(0, now + 3_600_000, 1000), (0, now + 3_600_000, 1), (0, 9000, 1000), (2, 1, 1000)]:
+        for (partition, millis), per_fetch in itertools.product([(0, now + 3_600_000), (0, 9000), (2, 1)], [1, 1000]):
             with self.subTest(millis=millis, per_fetch=per_fetch):
                 self.cluster.logs, self.cluster.records_per_fetch = [Log(), Log(), Log()], per_fetch
+                self.cluster.fetch_seconds = 0.03  # so that each fetch finds the ingest waiting
                 messages = [(0, 1, 1, 1000), (0, 2, 1, 2000), (2, 1, 2, 3000), (2, 2, None, 4000)]
                 messages.insert(0 if partition == 0 else 3, (partition, 9, 1, millis))
                 for where, key, value, when in messages:
                     self.put(where, key, value, millis=when)
                 table = self.create("id int, v int")
                 done = self.try_ctl(*self.command(table, "--until-end", "--merge-on=id"))
-                self.assertEqual((done.returncode, done.stderr.count("is in partitions 0 and 2")), (0, 1))
+                self.assertEqual((done.returncode, done.stderr.count("is in partitions 0 and 2")), (0, 1), done.stderr)
                 self.assert_rows(table, [{"id": 1, "v": 2}, {"id": 9, "v": 1}])
 
     def test_a_late_message_of_a_moved_key_does_not_replace_a_newer_value(self):
