@@ -64,10 +64,7 @@ std::string StatementToForce(const TableName& table,
   for (const std::string& key : unset) set.emplace(key, "");
   std::string pairs;
   for (const auto& [key, value] : set) {
-    const std::string name = AsciiLower(key);
-    if (name == kColumnMatchingProperty || name == "parquet.column.index.access" ||
-        name == "orc.force.positional.evolution")
-      pairs += fmt::format("'{}' = '{}', ", key, Printable(value));
+    if (IsMatchingProperty(key)) pairs += fmt::format("'{}' = '{}', ", key, Printable(value));
   }
   return fmt::format("ALTER TABLE {} SET TBLPROPERTIES ({}'{}' = 'true')",
                      table.ToString(),
@@ -109,6 +106,12 @@ absl::Status CheckFilesMatch(fs::FileSystem& fs,
 }
 
 }  // namespace
+
+bool IsMatchingProperty(const std::string& key) {
+  const std::string name = AsciiLower(key);
+  return name == kColumnMatchingProperty || name == kForceMatchingProperty ||
+         name == "parquet.column.index.access" || name == "orc.force.positional.evolution";
+}
 
 bool TakeForcedMatching(Properties& set) {
   const bool forced = IsTrue(set, kForceMatchingProperty);

@@ -412,6 +412,17 @@ class Renames(CatalogTest):
         self.assertEqual((table.tableType, table.parameters["transactional"]), ("MANAGED_TABLE", "true"))
         self.assertFalse({"COLUMN_STATS_ACCURATE", "EXTERNAL"} & set(table.parameters))
 
+    def test_the_matching_changes_together_with_the_columns_if_the_files_allow_it(self):
+        name = self.new_name()
+        self.ctl("sql", f"CREATE TABLE {name} (k int) STORED AS PARQUET; INSERT INTO {name} VALUES (1)")
+        table = self.get(name)
+        table.sd.cols[0].name, table.parameters["parquet.column.index.access"] = "renamed", "true"
+        self.client.alter_table(*name.split("."), table)
+        del table.parameters["parquet.column.index.access"]
+        table.sd.cols.append(hive.FieldSchema("m", "int"))
+        self.assertRaisesRegex(TException, "would lose its values", self.client.alter_table, *name.split("."), table)
+        self.assert_rows(name, [{"renamed": 1}])
+
     def test_columns_do_not_move_in_a_partition_that_is_read_by_position(self):
         name = self.new_name()
         self.ctl("sql", f"""CREATE TABLE {name} (k int, n int) PARTITIONED BY (p string) TBLPROPERTIES ('transactional' = 'false');

@@ -9,6 +9,7 @@
 #include "proto/hive/s3a_scheme.h"
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/rpc/matching_check.h"
 #include "server/state/locations/locations.h"
 #include "server/thrift/column_changes.h"
 #include "server/thrift/directories.h"
@@ -92,6 +93,21 @@ bool IsFormerLocation(Caller& caller, Text given) {
          caller.Read(
              [&](const state::State& state) { return state.locations().IsRetired(location); }) &&
          absl::IsNotFound(caller.environment().fs.Stat(location).status());
+}
+
+// Moves the change of the column matching to a request of its own, for which the files are checked.
+v1::UpdateTableRequest TakeMatchingUpdate(v1::UpdateTableRequest& update) {
+  v1::UpdateTableRequest matching;
+  *matching.mutable_name() = update.name();
+  for (const auto& [key, value] : update.set_properties()) {
+    if (rpc::IsMatchingProperty(key)) (*matching.mutable_set_properties())[key] = value;
+  }
+  for (const auto& [key, value] : matching.set_properties())
+    update.mutable_set_properties()->erase(key);
+  for (const std::string& key : update.unset_properties()) {
+    if (rpc::IsMatchingProperty(key)) matching.add_unset_properties(key);
+  }
+  return matching;
 }
 
 }  // namespace
@@ -180,8 +196,7 @@ void AlterMethods::AlterTransactional(const hive::CatalogTable& current,
   }
   if (ColumnMatchingOf(row.format, wanted.row.properties) !=
       ColumnMatchingOf(row.format, row.properties))
-    Unsupported("change how columns are matched together with the columns or the name",
-                "set the property in a call of its own");
+    caller_.Call<v1::UpdateTableResponse>(TakeMatchingUpdate(update));
   std::optional<TableMove> move;
   caller_.InTransaction([&](v1::CommitTransactionRequest& commit) {
     v1::TableAlteration& alteration = *commit.add_alterations();
