@@ -25,6 +25,7 @@
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
 #include "storage/fs/location.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/inspect/faulty_indexes.h"
@@ -503,8 +504,10 @@ absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
   CompactionRequest next = request;
   next.write_ids.ids.CutAt(
       std::min(request.write_ids.ids.high, request.earlier->highest_write_id.value()));
-  if (Job job(fs, next); job.PlanWork().ok() && job.CanResume()) return job.Run();
-  // Being stopped while planning says nothing against the checkpoint.
+  absl::Status planned;
+  if (Job job(fs, next); (planned = job.PlanWork()).ok() && job.CanResume()) return job.Run();
+  // An outage, or being stopped while planning, says nothing against the checkpoint.
+  if (fs::FaultOf(planned) == fs::StorageFault::kUnreachable) return planned;
   if (request.on_progress) SKEP_RETURN_IF_ERROR(request.on_progress({}));
   SKEP_RETURN_IF_ERROR(SweepTemporary(fs, request.directory, {&request.earlier->txn, 1}).status());
   next.write_ids = request.write_ids;
