@@ -137,6 +137,12 @@ absl::StatusOr<int> RunCommand(Run& run, const SetProperties& options) {
                       {{"field", "properties"}});
   }
   SKEP_ASSIGN_OR_RETURN(const Properties set, ParseProperties(options.properties));
+  // The option takes every word that follows it.
+  for (size_t i = 1; i < options.unset.size(); ++i) {
+    if (options.unset[i].find('=') == std::string::npos) continue;
+    return UsageError("--unset takes only keys: put " + Printable(options.unset[i]) + " before it",
+                      {{"field", "unset"}});
+  }
   v1::SetTablePropertiesRequest request;
   *request.mutable_name() = ProtoName(name);
   request.mutable_set()->insert(set.begin(), set.end());
