@@ -130,6 +130,11 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   // Hive's newest partitions are no strays.
   if (!on_warning_ || !options.partition.empty() || IsInPlaceReplica(table_.properties))
     return absl::OkStatus();
+  // Listing a large table would take longer than reading the partitions that a query names.
+  constexpr size_t kManyPartitions = 1000;
+  if (partitions_.size() > kManyPartitions && IsTransactional(table_.kind) &&
+      !PartitionsNamedBy(table_.schema.partition_columns, where_).empty())
+    return absl::OkStatus();
   std::vector<std::string> inside;
   for (const auto& [partition, storage] : partitions_) {
     inside.push_back(partition);

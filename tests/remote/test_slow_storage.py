@@ -112,6 +112,9 @@ class LargeTable(SlowStorageTest):
         self.start_daemon()
         self.ctl(*insert)
 
+        self.stall_all("prefix=[^&]*/large/(&|$)")
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p = '0'"), "16\n")
+
     def kill_at_watermark(self, write_id: int) -> None:
         wait_for(lambda: any(b"\nwrite id %d\n" % write_id in data for data, _ in list(self.server.objects.values())), "the watermark")
         self.daemon.stop(signal.SIGKILL)
