@@ -22,7 +22,7 @@ from skep._errors import (
 )
 from skep._listings import CompactionInfo, DatabaseInfo, LockInfo, TableInfo, TransactionInfo
 from skep._rows import ROW_ID, Rows, read_split
-from skep._session import CacheStats, Session, connect
+from skep._session import CacheStats, Session, connect, open_warehouse
 from skep._sql import SqlResult, SqlWarning
 from skep._stream import StreamWriter
 from skep._transaction import MergeResult, Transaction
@@ -57,5 +57,6 @@ __all__ = [
     "TransactionInfo",
     "UnreadFileWarning",
     "connect",
+    "open_warehouse",
     "read_split",
 ]

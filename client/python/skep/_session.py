@@ -19,6 +19,7 @@ from skep._as_of import AsOf, to_message
 from skep._convert import Converter
 from skep._errors import CompactionError, TemporaryError, choose, invalid
 from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
+from skep._local import LocalWarehouse
 from skep._native import CompactionKind
 from skep._rows import TimeUnit
 from skep._sql import Connections, SqlResult
@@ -66,6 +67,21 @@ def connect(
     return Session(native, endpoint, lock_wait_ms, _native.read_cache(cache_bytes) if cache_bytes > 0 else None)
 
 
+def open_warehouse(directory: str | os.PathLike[str], **options: Any) -> "Session":
+    """Returns a session on the warehouse in a local directory, which is created if necessary. The options are those of `connect`.
+
+    A private daemon runs until every session on the directory, of any process, has been closed or its process has ended.
+    """
+    warehouse = LocalWarehouse(directory)
+    try:
+        session = connect(warehouse.endpoint, **options)
+    except BaseException:
+        warehouse.close()
+        raise
+    session._on_close.callback(warehouse.close)
+    return session
+
+
 class CacheStats(NamedTuple):
     hits: int
     misses: int
@@ -81,6 +97,7 @@ class Session:
         self._lock_wait_ms = lock_wait_ms
         self._connections = Connections(native)
         self._blocks: dict[Transaction, int] = {}
+        self._on_close = contextlib.ExitStack()
         self.endpoint = endpoint
 
     def __repr__(self) -> str:
@@ -94,9 +111,10 @@ class Session:
 
     def close(self) -> None:
         """Ends the session. Transactions that are still open can commit or abort, but not write."""
-        self._connections.close()
-        self._native.close()
-        self._cache = None
+        with self._on_close:
+            self._connections.close()
+            self._native.close()
+            self._cache = None
 
     def cache_stats(self) -> CacheStats:
         """Counts the files that `Transaction.read` found in the cache and did not. SQL has a cache of its own."""
