@@ -49,13 +49,15 @@ foreach(proto IN LISTS protos)
   list(APPEND headers "${out}/${name}.pb.h")
 
   # One unity batch per top-level directory, so that a client does not link the server's copy of gRPC's protos.
-  # protoc gives two static arrays the same names in every file.
+  # protoc gives some static variables the same names in every file.
   string(REGEX MATCH "^[^/]+" batch "${name}")
   string(MAKE_C_IDENTIFIER "${name}" id)
   list(APPEND batches ${batch})
-  string(APPEND unity_${batch}
-    "#define schemas schemas_${id}\n#define file_default_instances file_default_instances_${id}\n"
-    "#include \"${name}.pb.cc\"\n#undef schemas\n#undef file_default_instances\n")
+  set(text "#include \"${name}.pb.cc\"\n")
+  foreach(variable schemas file_default_instances file_message_globals _static_init2_)
+    set(text "#define ${variable} ${variable}_${id}\n${text}#undef ${variable}\n")
+  endforeach()
+  string(APPEND unity_${batch} "${text}")
 endforeach()
 add_custom_target(skep_proto_headers DEPENDS ${headers})
 

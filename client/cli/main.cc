@@ -14,6 +14,7 @@
 
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/tool.h"
+#include "storage/base/environment.h"
 #include "storage/base/log.h"
 #include "storage/remote/uri_file_system.h"
 
@@ -65,6 +66,7 @@ int main(int argc, char** argv) {
   // A reader that closes its end is seen as a failed write, not as a signal.
   signal(SIGPIPE, SIG_IGN);
   setenv("GRPC_VERBOSITY", "NONE", 0);  // its errors reach the user as statuses
+  skep::SetLibraryVariables();
   KeepFreedMemory();
   std::ios::sync_with_stdio(false);
   skep::ConfigureLogging({.level = skep::LogLevel::kError}).IgnoreError();

@@ -1,5 +1,7 @@
 // Session::Call and Session::List: calls by name, with messages in protobuf's JSON mapping.
 
+#include <fmt/format.h>
+
 #include <memory>
 #include <utility>
 
@@ -64,7 +66,7 @@ absl::StatusOr<Prepared> Prepare(std::string_view name, std::string_view request
                      {{"field", "method"}});
   }
   Prepared prepared;
-  prepared.path = "/" + method->service()->full_name() + "/" + method->name();
+  prepared.path = fmt::format("/{}/{}", method->service()->full_name(), method->name());
   prepared.request = NewMessage(method->input_type());
   prepared.response = NewMessage(method->output_type());
   SKEP_RETURN_IF_ERROR(MessageFromJson(request_json, name, prepared.request.get()));

@@ -9,7 +9,11 @@ namespace skep::client {
 
 absl::StatusOr<std::string> MessageToJson(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
+#if GOOGLE_PROTOBUF_VERSION >= 5026000
+  options.always_print_fields_with_no_presence = true;
+#else
   options.always_print_primitive_fields = true;
+#endif
   std::string json;
   auto printed = google::protobuf::util::MessageToJsonString(message, &json, options);
   if (!printed.ok()) {
@@ -22,8 +26,7 @@ absl::StatusOr<std::string> MessageToJson(const google::protobuf::Message& messa
 absl::Status MessageFromJson(std::string_view json,
                              std::string_view what,
                              google::protobuf::Message* message) {
-  auto parsed = google::protobuf::util::JsonStringToMessage(
-      google::protobuf::StringPiece(json.data(), json.size()), message);
+  auto parsed = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message);
   if (parsed.ok()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidRequest,

@@ -2,10 +2,15 @@
 # gRPC: the CONFIG package answers in a second, pkg-config takes twenty.
 find_package(Threads REQUIRED)
 find_package(absl CONFIG REQUIRED)
-find_package(Protobuf REQUIRED)
+if(SKEP_CONDA_PREFIX)  # CMake's own module does not know what a recent version depends on
+  find_package(Protobuf CONFIG REQUIRED)
+else()
+  find_package(Protobuf REQUIRED)
+endif()
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(SQLite3 REQUIRED)
+set_property(TARGET SQLite::SQLite3 PROPERTY DEPRECATION)  # its new name needs CMake 4
 find_package(spdlog CONFIG REQUIRED)
 find_package(fmt CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
@@ -13,8 +18,7 @@ find_package(CLI11 CONFIG REQUIRED)
 find_package(CURL 7.85 REQUIRED)
 find_package(pugixml CONFIG REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(tomlplusplus REQUIRED IMPORTED_TARGET tomlplusplus)
-pkg_check_modules(libsystemd REQUIRED IMPORTED_TARGET libsystemd)
+find_package(tomlplusplus CONFIG REQUIRED)
 # The name without a development package: Debian's libtcmalloc-minimal4 brings the library alone.
 find_library(SKEP_TCMALLOC NAMES tcmalloc_minimal libtcmalloc_minimal.so.4)
 find_package(ZLIB REQUIRED)

@@ -71,6 +71,7 @@ install(FILES "${SKEP_DUCKDB_DIR}/libduckdb.so" DESTINATION "${SKEP_PRIVATE_LIBD
 install(TARGETS skep_duckdb_extension LIBRARY DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT tools)
 install(FILES "${SKEP_LZOKAY_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/lzokay-notices" COMPONENT tools)
 install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
+install(DIRECTORY "${SKEP_DUCKDB_DIR}/licenses/" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
 
 # ---- client library: static archives of the rooms below the public headers ----
 set(SKEP_CLIENT_ROOMS

@@ -7,7 +7,7 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # so that ccache can keep precompiled headers
   # The quick start must not stop at a warning that only another version of the compiler knows.
-  if(SKEP_QUICK_BUILD AND NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
+  if((SKEP_QUICK_BUILD OR SKEP_CONDA_PREFIX) AND NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
     set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
     add_compile_options(-Wno-deprecated-declarations)  # the replacements are not in Debian 12's libraries
   endif()

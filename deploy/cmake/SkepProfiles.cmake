@@ -42,6 +42,9 @@ block()
   set(arrow <arrow/api.h> <arrow/util/decimal.h> <google/protobuf/message.h>)
   set(rpc ${hash} <google/protobuf/generated_message_reflection.h> <google/protobuf/map_entry.h>
           <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <grpcpp/grpcpp.h>)
+  if(SKEP_CONDA_PREFIX)  # its Protobuf no longer has this header
+    list(REMOVE_ITEM rpc <google/protobuf/map_field_inl.h>)
+  endif()
   set(core HEADERS ${hash})
   if(SKEP_QUICK_BUILD)
     set(core HEADERS ${arrow} ${rpc} DEPS skep::arrow gRPC::grpc++)

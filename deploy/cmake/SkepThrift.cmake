@@ -1,14 +1,18 @@
 # Apache Thrift: the library as skep::thrift, and code generation.
 find_program(SKEP_THRIFT thrift REQUIRED)
-find_library(SKEP_THRIFT_ARCHIVE libthrift.a REQUIRED)
-
-# libparquet exports symbols of another Thrift version and of its own OpenSSL. So Thrift is linked statically, whole and
-# hidden, and the system's OpenSSL comes first. Link options precede all libraries.
 add_library(skep_thrift INTERFACE)
 add_library(skep::thrift ALIAS skep_thrift)
-target_link_options(skep_thrift INTERFACE
-  "LINKER:--push-state,--whole-archive,${SKEP_THRIFT_ARCHIVE},--pop-state,--exclude-libs,libthrift.a"
-  "LINKER:--push-state,--no-as-needed,-lssl,-lcrypto,--pop-state")
+
+# libparquet exports symbols of another Thrift version and of its own OpenSSL.
+if(SKEP_CONDA_PREFIX)  # deploy/setup.sh has renamed them
+  target_link_libraries(skep_thrift INTERFACE thrift OpenSSL::SSL)
+else()
+  # Thrift is linked statically, whole and hidden, and the system's OpenSSL comes first. Link options precede all libraries.
+  find_library(SKEP_THRIFT_ARCHIVE libthrift.a REQUIRED)
+  target_link_options(skep_thrift INTERFACE
+    "LINKER:--push-state,--whole-archive,${SKEP_THRIFT_ARCHIVE},--pop-state,--exclude-libs,libthrift.a"
+    "LINKER:--push-state,--no-as-needed,-lssl,-lcrypto,--pop-state")
+endif()
 
 # All generated headers, for the linter.
 add_custom_target(skep_thrift_headers)

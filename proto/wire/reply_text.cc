@@ -14,7 +14,7 @@ std::string EnumWord(const google::protobuf::EnumDescriptor& type, int number) {
   constexpr std::string_view kZeroSuffix = "UNSPECIFIED";
   const google::protobuf::EnumValueDescriptor* value = type.FindValueByNumber(number);
   if (number == 0 || value == nullptr) return "";
-  return value->name().substr(type.value(0)->name().size() - kZeroSuffix.size());
+  return std::string(value->name()).substr(type.value(0)->name().size() - kZeroSuffix.size());
 }
 
 std::string LowerWords(std::string word) {

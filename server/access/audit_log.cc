@@ -80,7 +80,7 @@ std::string AuditTarget(const Message& request) {
   std::string text;
   for (const FieldDescriptor* field : fields) {
     if (std::ranges::count(kTargetFields, field->name()) == 0) continue;
-    text += (text.empty() ? "" : " ") + field->name() + "=";
+    text += (text.empty() ? "" : " ") + std::string(field->name()) + "=";
     if (!field->is_repeated()) {
       text += FieldText(request, field, -1);
       continue;

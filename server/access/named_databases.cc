@@ -20,7 +20,7 @@ std::string DatabaseInField(const Message& message,
                             const FieldDescriptor* field,
                             const state::State& state) {
   const auto& reflection = *message.GetReflection();
-  const std::string& type = message.GetDescriptor()->name();
+  const std::string_view type = message.GetDescriptor()->name();
   if (field->name() == "table_id") {
     const TableRow* table = state.catalog().FindTable(TableId(reflection.GetInt64(message, field)));
     return table != nullptr ? table->name.database : std::string(kUnknownDatabase);

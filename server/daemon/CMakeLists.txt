@@ -4,9 +4,8 @@ configure_file(version.h.in "${CMAKE_BINARY_DIR}/generated/server/daemon/version
 set(config_sources config/*.cc exit_codes.cc notify.cc signals.cc unix_socket.cc)
 skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model
-  PRIVATE skep::server_access skep::storage_postgres CLI11::CLI11 PkgConfig::tomlplusplus PkgConfig::libsystemd fmt::fmt
+  PRIVATE skep::server_access skep::storage_postgres CLI11::CLI11 tomlplusplus::tomlplusplus fmt::fmt
           nlohmann_json::nlohmann_json)
-target_compile_definitions(skep_server_daemon_config PRIVATE TOML_HEADER_ONLY=0)
 
 skep_module(server_daemon PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc ${config_sources}
   PUBLIC skep::server_access skep::server_daemon_config skep::server_duties skep::server_loop skep::server_monitor

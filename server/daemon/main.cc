@@ -1,5 +1,9 @@
 // skepd: the transaction server.
 
 #include "server/daemon/run.h"
+#include "storage/base/environment.h"
 
-int main(int argc, char** argv) { return skep::daemon::Run(argc, argv); }
+int main(int argc, char** argv) {
+  skep::SetLibraryVariables();
+  return skep::daemon::Run(argc, argv);
+}

@@ -12,6 +12,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/fs/file_system.h"
+#include "storage/fs/posix_error.h"
 #include "storage/fs/unique_fd.h"
 #include "storage/model/errors.h"
 
@@ -31,7 +32,7 @@ std::vector<std::string> PathsOf(const std::vector<std::string>& endpoints) {
 absl::Status Unwritable(const std::string& path, int error, std::string_view way_out) {
   return MakeError(ErrorReason::kStorageUnwritable,
                    fmt::format("{}: {}; {}", path, std::strerror(error), way_out),
-                   {{"path", path}, {"errno", ::strerrorname_np(error)}});
+                   {{"path", path}, {"errno", fs::ErrnoName(error)}});
 }
 
 // Somebody accepts connections there.

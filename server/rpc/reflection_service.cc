@@ -27,7 +27,7 @@ void NotFound(const std::string& what, ServerReflectionResponse* response) {
 void AddFile(const FileDescriptor* file,
              std::set<std::string>* seen,
              ServerReflectionResponse* response) {
-  if (!seen->insert(file->name()).second) return;
+  if (!seen->emplace(file->name()).second) return;
   google::protobuf::FileDescriptorProto proto;
   file->CopyTo(&proto);
   response->mutable_file_descriptor_response()->add_file_descriptor_proto(

@@ -96,7 +96,7 @@ absl::Status Backend::Call(const loop::Peer& peer,
                            const Message& request,
                            Message* response,
                            const Prepare& prepare) {
-  loop::Method& method = methods_.at(request.GetDescriptor()->name());
+  loop::Method& method = methods_.at(std::string(request.GetDescriptor()->name()));
   return AfterChecks(
       [&] { return LocalCall({core_, method, peer, request, *response, prepare}).Run(); });
 }

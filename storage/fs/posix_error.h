@@ -26,4 +26,7 @@ inline ErrorReason RefusalOf(Access access) {
 // text ends with the way out where there is one.
 absl::Status PosixError(int error, std::string_view doing, const std::string& path, Access access);
 
+// Such as "EACCES", or else the number.
+std::string ErrnoName(int error);
+
 }  // namespace skep::fs

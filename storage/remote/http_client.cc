@@ -9,6 +9,7 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include "storage/base/environment.h"
 #include "storage/base/shared_library.h"
 #include "storage/base/text.h"
 
@@ -162,7 +163,8 @@ std::string HttpResponse::Header(const std::string& name) const {
   return found == headers.end() ? "" : found->second;
 }
 
-HttpClient::HttpClient(std::string ca_file) : ca_file_(std::move(ca_file)) {}
+HttpClient::HttpClient(std::string ca_file)
+    : ca_file_(ca_file.empty() ? HostCaFile() : std::move(ca_file)) {}
 
 HttpClient::~HttpClient() {
   for (CURL* curl : idle_) curl_easy_cleanup(curl);

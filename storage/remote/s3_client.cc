@@ -13,9 +13,9 @@
 #include <arrow/io/interfaces.h>
 #include <fmt/format.h>
 
+#include "storage/base/environment.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"
-#include "storage/remote/environment.h"
 #include "storage/remote/retry.h"
 #include "storage/remote/s3_reply.h"
 

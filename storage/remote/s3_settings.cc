@@ -1,16 +1,14 @@
 #include "storage/remote/s3_settings.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "storage/base/environment.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/remote/environment.h"
 #include "storage/remote/retry.h"
 
 namespace skep::fs::remote {
@@ -23,11 +21,9 @@ absl::Status InvalidVariable(const char* name, std::string_view advice) {
                    {{"field", name}});
 }
 
-// Arrow's binary packages look for certificates where the system that built them has them.
 std::string FindCaFile() {
-  constexpr char kSystemFile[] = "/etc/ssl/certs/ca-certificates.crt";
-  const std::string file = FirstVariable({"AWS_CA_BUNDLE", "SSL_CERT_FILE"});
-  return file.empty() && ::access(kSystemFile, R_OK) == 0 ? kSystemFile : file;
+  const std::string file = FirstVariable({"AWS_CA_BUNDLE"});
+  return file.empty() ? HostCaFile() : file;
 }
 
 absl::StatusOr<std::string> FindEndpoint() {

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include "storage/base/environment.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/user_name.h"
-#include "storage/remote/environment.h"
 #include "storage/remote/hadoop_config.h"
 #include "storage/remote/retry.h"
 

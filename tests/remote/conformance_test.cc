@@ -9,9 +9,9 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/base/environment.h"
 #include "storage/fs/copy_file.h"
 #include "storage/fs/location.h"
-#include "storage/remote/environment.h"
 #include "storage/remote/upload.h"
 #include "storage/remote/uri_file_system.h"
 #include "tests/testing/status_matchers.h"
@@ -42,7 +42,7 @@ std::string Pattern(size_t size) {
 class Conformance : public ::testing::Test {
  protected:
   void SetUp() override {
-    const std::string root = remote::FirstVariable({"SKEP_TEST_ROOT"});
+    const std::string root = FirstVariable({"SKEP_TEST_ROOT"});
     dir_ = JoinPath(root.empty() ? local_.path() : root, BaseName(local_.path()));
     ASSERT_THAT(fs_.CreateDirectories(dir_), IsOk());
   }
@@ -118,7 +118,7 @@ TEST_F(Conformance, ListingIsInByteOrderAndHasEmptyDirectories) {
 
 TEST_F(Conformance, ListingOfSeveralPages) {
   // A real S3 server has pages of 1,000 keys; the other test servers have smaller ones.
-  const bool real_s3 = !remote::FirstVariable({"SKEP_TEST_S3"}).empty();
+  const bool real_s3 = !FirstVariable({"SKEP_TEST_S3"}).empty();
   std::vector<std::string> expected;
   for (int i = 0; i < (real_s3 ? 1010 : 110); ++i) {
     expected.push_back("p=a+b " + std::to_string(10000 + i) + "/");

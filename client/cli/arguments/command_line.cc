@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "client/cli/arguments/command_definitions.h"
 #include "client/cli/arguments/nearest.h"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "client/ddl/create_table.h"
 #include "storage/base/status_macros.h"
