@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
-# Builds the Debian packages into build/packages.
+# Builds the Debian packages into build/packages, or with --portable a tarball, an RPM and wheels for any Linux.
 #
-#   deploy/package.sh [--build DIR] [--output DIR] [--revision N]
+#   deploy/package.sh [--portable] [--build DIR] [--output DIR] [--revision N]
 #
-# Without --build, which packages a finished build as it is, the release preset is built first. DEBFULLNAME and DEBEMAIL
-# name the maintainer.
+# Without --build, which packages a finished build as it is, the preset release or portable is built first. DEBFULLNAME and
+# DEBEMAIL name the maintainer of the Debian packages.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/.." && pwd)"
-build="" output="$root/build/packages" revision=1
+build="" output="$root/build/packages" revision=1 portable=0
 while (($#)); do
   case "$1:${2:+given}" in
+    --portable:*) portable=1; shift; continue ;;
     --build:given) build="$(realpath -e "$2")" ;;
     --output:given) output="$2" ;;
     --revision:given) revision="$2" ;;
@@ -17,6 +18,23 @@ while (($#)); do
   esac
   shift 2
 done
+
+if ((portable)); then
+  SKEP_TOOLCHAIN=conda
+  # shellcheck source=deploy/toolchain.sh
+  source "$root/deploy/toolchain.sh"
+  "$root/deploy/setup.sh"
+  "$root/deploy/setup-python.sh"
+  "$root/deploy/portable/install.sh" packaging packaging
+  if [[ -z "$build" ]]; then
+    build="$root/build/portable"
+    for environment in packaging conda; do  # only the Python module differs
+      cmake -S "$root" --preset portable -U '*Python_*' -U 'NB_*' -DPython_EXECUTABLE="$root/build/deps/$environment/bin/python3" >/dev/null
+      cmake --build "$build" -j "$(nproc)" --target skepd skepctl skep_python >&2
+    done
+  fi
+  exec "$root/build/deps/packaging/bin/python3" -B "$root/deploy/portable/make_packages.py" "$build" "$output" "$revision"
+fi
 
 "$root/deploy/setup.sh" --packaging
 if [[ -z "$build" ]]; then

@@ -4,7 +4,9 @@
 # Builds skepd and skepctl in build/dev in the least time, and shows the progress. With --tests it builds the tests and
 # the Python package too, and reuses what it has built without.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/toolchain.sh"
+cd "$root"
 options=(--preset dev -DSKEP_QUICK_BUILD=ON)
 targets=()
 case "${1:-}" in
@@ -53,7 +55,8 @@ build() {
 }
 
 # If the compiler changes, CMake forgets the options of the same call. Otherwise a directory keeps its settings.
-if [[ ! -f build/dev/build.ninja ]] || ! grep -q '^CMAKE_CXX_COMPILER:.*clang++' build/dev/CMakeCache.txt; then
+if [[ ! -f build/dev/build.ninja ]] || ! grep -q '^CMAKE_CXX_COMPILER:.*clang++' build/dev/CMakeCache.txt ||
+  [[ "$(sed -n 's/^CMAKE_TOOLCHAIN_FILE:[A-Z]*=//p' build/dev/CMakeCache.txt)" != "${CMAKE_TOOLCHAIN_FILE:-}" ]]; then
   cmake --fresh -DSKEP_BUILD_TESTS="${SKEP_BUILD_TESTS:-OFF}" "${options[@]}" >/dev/null
 elif [[ "${1:-}" == --tests ]]; then
   cmake "${options[@]}" >/dev/null

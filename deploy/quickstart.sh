@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# From a clean Debian machine to a compacted Hive ACID table: installs what is missing, builds, starts skepd on a
+# From a clean Linux machine to a compacted Hive ACID table: installs what is missing, builds, starts skepd on a
 # temporary directory, runs the worked example against it (client/examples/orders.sql), shows it from the operator's
 # side, stops the daemon. Leaves nothing behind but the build; --keep keeps the temporary directory.
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)"
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/toolchain.sh"
 cd "$root"
 keep=0
 case "${1:-}" in
@@ -16,7 +17,7 @@ step() { printf '\n\033[1m== %s\033[0m\n' "$*"; }
 if [[ ! -t 1 ]]; then step() { printf '\n== %s\n' "$*"; }; fi
 show() { printf '$ %s\n' "$*"; "$@"; }
 
-step "Set-up: Debian packages and Arrow"
+step "Set-up: the compiler and the libraries"
 deploy/setup.sh
 
 step "Build: skepd and skepctl (several minutes the first time on two cores)"

@@ -3,11 +3,12 @@
 #
 #   deploy/setup-python.sh --spark   also installs PySpark into build/deps/spark
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)"
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/toolchain.sh"
 
 install() {  # install NAME: deploy/NAME.txt into build/deps/NAME
   local target="$root/build/deps/$1" pin
-  pin="$(python3 --version; cat "$root/deploy/$1.txt")"
+  pin="$(python3 --version | cut -d. -f1,2; cat "$root/deploy/$1.txt")"
   [[ -f "$target.pin" && "$(cat "$target.pin")" == "$pin" ]] && return 0
   echo "setup: fetching the packages of deploy/$1.txt" >&2
   rm -rf "$target" "$target.pin"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs what this machine lacks to build and run Skep (Debian 12 or 13): packages by apt-get, and Arrow C++ from
-# the pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; DuckDB's library; and lzokay.
+# Installs what this machine lacks to build and run Skep: packages from Debian or conda-forge (see toolchain.sh), and Arrow C++
+# from the pinned pyarrow wheel, unpacked into build/deps, unless an Arrow C++ is installed; DuckDB's library; and lzokay.
 # Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
 #   deploy/setup.sh --tests        also installs what the tests and linters need
@@ -12,7 +12,8 @@
 #   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
 #   deploy/setup.sh --packaging    installs what builds the Debian packages, and --package-tests what tests them
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)"
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/toolchain.sh"
 deps="$root/build/deps"
 machine="$(uname -m)"
 
@@ -30,23 +31,35 @@ apt_get() {
   done
 }
 
-packages_in() { cat "$@" | grep -v '^#'; }
-
 install_packages() {  # install_packages LIST...
-  command -v dpkg-query >/dev/null || fail "this is not a Debian system: use the container (docs/container.md)"
+  [[ "$SKEP_TOOLCHAIN" == debian ]] || fail "this step needs Debian, and root to install: $(packages_in "$@" | paste -sd' ')"
   local missing
-  # A package may be installed under another name that provides it, as Debian 13's libraries that end in t64 are.
-  mapfile -t missing < <(packages_in "$@" | grep -vxFf <(
-    dpkg-query -W -f='${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed //p' | tr -s ', ' '\n'))
+  mapfile -t missing < <(missing_packages "$@")
   ((${#missing[@]})) || return 0
   say "installing ${#missing[@]} packages: ${missing[*]}"
-  ((EUID == 0)) || command -v sudo >/dev/null || fail "run as root once, or install: ${missing[*]}"
+  ((EUID == 0)) || command -v sudo >/dev/null || fail "run as root once, set SKEP_TOOLCHAIN=conda, or install: ${missing[*]}"
   apt_get update
   apt_get install -y --no-install-recommends "${missing[@]}"
 }
 
+install_toolchain() {  # install_toolchain [tests]
+  if [[ "$SKEP_TOOLCHAIN" == conda ]]; then
+    "$root/deploy/portable/install.sh" conda build "$@"
+    hash -r
+  else
+    install_packages "$root/deploy/packages.txt" ${1:+"$root/deploy/test-packages.txt"}
+  fi
+}
+
+# libparquet exports its own OpenSSL and Thrift, which would be mixed with the shared libraries of conda-forge.
+hide_parquet_symbols() {  # hide_parquet_symbols LIBRARY SCRATCH-FILE
+  nm --dynamic --defined-only --format=just-symbols "$1" | grep -E '^[^_]|^_[^Z]|^_Z[A-Z]*6apache6thrift' | sed 's/.*/& skep_&/' >"$2"
+  patchelf --rename-dynamic-symbols "$2" "$1"
+}
+
 install_arrow() {
-  local pin
+  local pin deps="$deps"
+  [[ "$SKEP_TOOLCHAIN" == debian ]] || deps="$deps/conda/opt"
   pin="$(cksum < "$root/deploy/pyarrow.txt")"
   [[ -f "$deps/pyarrow.pin" && "$(cat "$deps/pyarrow.pin")" == "$pin" ]] &&
     compgen -G "$deps/pyarrow/libarrow_s3.so*" >/dev/null && return 0
@@ -61,6 +74,7 @@ install_arrow() {
   rm -rf "$deps/pyarrow"
   unzip -q -o "$work"/pyarrow-*.whl 'pyarrow/include/*' 'pyarrow/libarrow.so*' 'pyarrow/libarrow_compute.so*' \
     'pyarrow/libarrow_s3.so*' 'pyarrow/libparquet.so*' 'pyarrow-*.dist-info/*' -d "$deps"
+  [[ "$SKEP_TOOLCHAIN" == debian ]] || hide_parquet_symbols "$deps"/pyarrow/libparquet.so.* "$work/symbols"
   rm -rf "$work"
   echo "$pin" > "$deps/pyarrow.pin"
 }
@@ -69,7 +83,7 @@ install_arrow() {
 install_duckdb() {
   local work version=1.5.6 platform library_sha256
   local source_sha256=166a91dbfacfc0c9f08cc76c0243cb6d3d4296bfab5bad72a3cfb63140a5b7c8
-  [[ -f "$deps/duckdb/duckdb.hpp" && -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
+  [[ -d "$deps/duckdb/licenses" && -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
   case "$machine" in
     x86_64) platform=x64 library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
     aarch64) platform=arm64 library_sha256=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
@@ -83,10 +97,11 @@ install_duckdb() {
   python3 -m pip download --quiet --disable-pip-version-check --no-deps --no-binary=duckdb -d "$work" \
     --require-hashes -r <(echo "duckdb==$version --hash=sha256:$source_sha256") >&2
   rm -rf "$deps/duckdb"
-  mkdir -p "$deps/duckdb"
+  mkdir -p "$deps/duckdb/licenses"
   local unpack=(tar -C "$deps/duckdb" --no-same-owner --touch -xzf)
   "${unpack[@]}" "$work"/*.tgz --strip-components 1 package/libduckdb.so package/LICENSE
   "${unpack[@]}" "$work"/*.tar.gz --strip-components 5 "duckdb-$version/external/duckdb/src/include"
+  "${unpack[@]}" "$work"/*.tar.gz -C licenses --strip-components 3 --wildcards '*/'{third_party,src}'/*/LICENSE' '*/third_party/*/NOTICES'
   rm -rf "$work"
   echo "$version" > "$deps/duckdb.pin"
 }
@@ -165,9 +180,9 @@ install_arm64() {
 }
 
 case "${1:-}" in
-  "") install_packages "$root/deploy/packages.txt" ;;
+  "") install_toolchain ;;
   --tests)
-    install_packages "$root/deploy/packages.txt" "$root/deploy/test-packages.txt"
+    install_toolchain tests
     install_oracle
     install_python_linters
     ;;
@@ -184,7 +199,8 @@ case "${1:-}" in
   --package-tests) install_packages <(printf '%s\n' buildah debootstrap lintian podman runc systemd-container) ;;
   *) fail "unknown argument $1; usage: deploy/setup.sh [--tests | --java | --monitoring | --clang | --hosts | --arm64 | --duckdb | --packaging | --package-tests]" ;;
 esac
-{ find /usr/lib /usr/local/lib -maxdepth 4 -name ArrowConfig.cmake 2>/dev/null | grep -q . || install_arrow; } &
+{ [[ "$SKEP_TOOLCHAIN" == debian ]] && find /usr/lib /usr/local/lib -maxdepth 4 -name ArrowConfig.cmake 2>/dev/null | grep -q . ||
+  install_arrow; } &
 arrow=$!
 install_duckdb
 install_lzokay

@@ -7,7 +7,8 @@
 # for C++, a configured build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it
 # must have been configured with -DSKEP_BUILD_PYTHON=ON.
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)"
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/../deploy/toolchain.sh"
 files=()
 for file in "$@"; do files+=("$(realpath -e --relative-to="$root" -- "$file")"); done
 cd "$root"
@@ -37,7 +38,7 @@ write_compile_flags() {
 # because their local names collide, the files that the errors name are checked one by one and the rest together again.
 # The static analyzer would double the time; tests/tidy.sh runs it.
 tidy_batch() {
-  local tidy=(clang-tidy-22 -p "$work" --quiet --config-file=.clang-tidy --checks='-clang-analyzer-*')
+  local tidy=("$(command -v clang-tidy-22 || echo clang-tidy)" -p "$work" --quiet --config-file=.clang-tidy --checks='-clang-analyzer-*')
   local batch="$work/batch$BASHPID.cc" output file blamed=() rest=() status=0
   printf '#include "%s"  // NOLINT(bugprone-suspicious-include)\n' "$@" >"$batch"
   output="$("${tidy[@]}" --header-filter="/($(IFS='|'; echo "$*"))\$" "$batch" 2>&1)" && return 0

@@ -8,6 +8,7 @@
 #   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
 #   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
 #   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
+#   tests/run.sh --portable also builds the portable packages, and tests them and a build without Debian in bare roots; needs root
 #   tests/run.sh --container, --debian13, --arm64
 #                           also the container image, a clean root of Debian 13, or a cross build under qemu; need root
 #   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, libFuzzer and clang-tidy on the whole
@@ -15,12 +16,13 @@
 #
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
-root="$(cd "$(dirname "$0")/.." && pwd)"
+# shellcheck source=deploy/toolchain.sh
+source "$(dirname "$0")/../deploy/toolchain.sh"
 cd "$root"
 mode="${1:-}"
 case "$mode" in
-  "" | --readers | --asan | --tsan | --interop | --release | --packages | --container | --debian13 | --arm64 | --all) ;;
-  *) sed -n '2,16p' "$0"; exit 2 ;;
+  "" | --readers | --asan | --tsan | --interop | --release | --packages | --portable | --container | --debian13 | --arm64 | --all) ;;
+  *) sed -n '2,17p' "$0"; exit 2 ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
@@ -72,7 +74,7 @@ case "$mode" in
     run release -L e2e --no-tests=error
     ;;
   --packages) tests/packaging/clean_root.sh build/dev ;;
-  --container | --debian13 | --arm64) "tests/packaging/${mode#--}.sh" ;;
+  --portable | --container | --debian13 | --arm64) "tests/packaging/${mode#--}.sh" ;;
   --all)
     SKEP_TEST_ALL_SEEDS=1 run dev -L slow -LE interop
     build_and_test asan

@@ -56,7 +56,7 @@ class Install(DaemonTest):
 
     def test_wheel_beside_the_oldest_pyarrow(self):
         self.succeed(self.new_python("builder"), "-m", "pip", "wheel", "--no-deps", "--wheel-dir", "dist", ROOT)
-        [wheel] = self.home.glob("dist/skep-*.whl")
+        [wheel] = self.home.glob("dist/skep_acid-*.whl")
         print(f"{wheel.name}: {wheel.stat().st_size >> 20} MiB")
         with zipfile.ZipFile(wheel) as archive:
             names = set(archive.namelist())
