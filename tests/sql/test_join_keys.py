@@ -39,6 +39,7 @@ class JoinKeys(SqlTest):
 
     def test_generated_joins_give_the_rows_that_duckdb_alone_gives(self):
         self.fill(36_000)
+        self.assertEqual(self.sql(f"SELECT {DIGEST} FROM t a JOIN t x ON a.k = x.k"), self.sql(f"SELECT {DIGEST} FROM t a"))
         dice = random.Random(2)
         queries, plain = zip(*(random_join(dice) for _ in range(70)))
         self.assertGreater(len(re.findall(r"passed_to_scan", self.explain("EXPLAIN ".join(queries)))), 20)
