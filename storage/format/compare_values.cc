@@ -25,7 +25,7 @@ Orders AgainstFloor(Orders wanted, const DecimalLiteral& literal) {
 }
 
 template <class T, class Wide>
-SKEP_VECTORIZED void CompareNumbers(
+SKEP_VECTORIZED_TEMPLATE void CompareNumbers(
     const T* values, int64_t count, Wide literal, Orders wanted, int8_t* __restrict out) {
   const int8_t less = wanted.less ? 1 : 0, equal = wanted.equal ? 1 : 0;
   const int8_t greater = wanted.greater ? 1 : 0, unordered = wanted.unordered ? 1 : 0;

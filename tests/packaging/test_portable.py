@@ -48,7 +48,7 @@ class Tarball(RootTest):
     def setUp(self):
         super().setUp()
         [self.archive] = PACKAGES.glob("*.tar.gz")
-        for name in "any where", "warehouse", "second":
+        for name in "any where", "warehouse":
             (self.root.home / name).mkdir()
         succeed("tar", "-C", self.root.home / "any where", "--strip-components=1", "-xf", self.archive)
         make_certificate(self.root.home, "ca")
@@ -95,18 +95,15 @@ class Tarball(RootTest):
         self.fails("certificate", "read", "default.t")
 
     def test_kerberos_with_the_settings_of_the_host(self):
-        kdc, port = self.enterContext(real_server("kdc")), free_port()
+        kdc = self.enterContext(real_server("kdc"))
         shutil.copy(kdc["KRB5_CONFIG"], self.root.path / "etc/krb5.conf")
-        for keytab in Path(kdc["SKEP_TEST_KEYTABS"]).glob("*.keytab"):
-            shutil.copy(keytab, self.root.home)
+        shutil.copy(Path(kdc["SKEP_TEST_KEYTABS"], "skep.keytab"), self.root.home)
         self.root.give_home()
-        self.start("--thrift.listen", port, "--thrift.keytab", "/home/ann/hive.keytab")
-        self.ctl("sql", "CREATE VIEW seen AS SELECT 1 AS k")
-        self.start("--server.listen", "unix:/tmp/second", "--store.path", "/tmp/skep.db", "--warehouse.roots", "/home/ann/second")
-        command = ["-e", "unix:/tmp/second", "import", "--dry-run", "--metastore", f"thrift://127.0.0.1:{port}",
-                   "--metastore-principal", "hive/localhost@SKEP.TEST"]
+        hive = self.enterContext(real_server("metastore", SKEP_METASTORE_WITH="kerberos", **kdc))
+        self.start()
+        command = ["import", "--dry-run", "--metastore", hive["SKEP_TEST_METASTORE"], "--metastore-principal", "hive/localhost@SKEP.TEST"]
         self.fails("Kerberos", *command)
-        self.assertIn("default.seen", self.ctl(*command, "--keytab", "skep.keytab"))
+        self.fails("the metastore has no tables", *command, "--keytab", "skep.keytab")
 
 
 class Rpm(RootTest):
@@ -178,7 +175,7 @@ class Wheel(RootTest):
         self.root.run("venv/bin/pip", "install", "--cert", f"/{CA_FILE}", pyarrow, "duckdb")
         self.root.run("venv/bin/pip", "install", "--no-index", "--find-links", ".", "skep-acid")
         print(python, {one["name"]: one["version"] for one in json.loads(self.root.run("venv/bin/pip", "list", "--format", "json"))})
-        [example] = re.findall(r"(?s)```py\n(.*?)```", (SOURCE / "docs/python.md").read_text())
+        example, *_ = re.findall(r"(?s)```py\n(.*?)```", (SOURCE / "docs/python.md").read_text())
         self.root.run("venv/bin/python", "-c", example)
         for form, imports in {"orc": "skep, duckdb, pyarrow.parquet", "parquet": "pyarrow.parquet, duckdb, skep",
                               "avro": "ctypes; ctypes.CDLL('libstdc++.so.6', ctypes.RTLD_GLOBAL); import duckdb, skep, pyarrow.parquet"}.items():

@@ -22,7 +22,7 @@ bool AreAdjacent(Rows rows) { return rows.back() - rows.front() == rows.size() -
 
 // Of values of `From` bytes, keeps the first `To`.
 template <size_t From, size_t To>
-SKEP_VECTORIZED void CopyValues(const arrow::Array& array, Rows rows, void* data) {
+SKEP_VECTORIZED_TEMPLATE void CopyValues(const arrow::Array& array, Rows rows, void* data) {
   const auto* from = array.data()->GetValues<char>(1, array.offset() * From);
   auto* const to = static_cast<char*>(data);
   if (AreAdjacent(rows)) {

@@ -90,7 +90,8 @@ class FloatCutter final : public ValueCutter {
 // Replaces each word by the signed varint that it begins with. Returns false if one is longer.
 SKEP_VECTORIZED bool DecodeInPlace(std::span<int64_t> words) {
   uint64_t unended = 0;
-  for (int64_t& word : words) word = Unzigzag(VarintInWord(word, &unended));
+  for (size_t i = 0, count = words.size(); i < count; ++i)
+    words[i] = Unzigzag(VarintInWord(words[i], &unended));
   return unended >> 63 == 0;
 }
 

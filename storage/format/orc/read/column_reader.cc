@@ -17,24 +17,26 @@
 namespace skep::orc {
 namespace {
 
+struct RankedWord {
+  uint64_t bits;
+  uint32_t set_before;
+};
+
 // Replaces each of `places` whose bit is set by the number of set bits before it, and drops the
 // others. The clone for newer processors counts bits with one instruction.
 SKEP_VECTORIZED void RankSetBits(const uint8_t* bitmap,
                                  int64_t length,
+                                 std::span<RankedWord> words,
                                  std::vector<uint32_t>& places) {
-  struct Word {
-    uint64_t bits;
-    uint32_t set_before;
-  };
-  std::vector<Word> words((length + 63) / 64);
   uint32_t set = 0;
   for (int64_t i = 0; i < std::ssize(words); ++i) {
     words[i] = {BitsFrom(bitmap, 64 * i, length), set};
     set += std::popcount(words[i].bits);
   }
   uint32_t* kept = places.data();
-  for (const uint32_t place : places) {
-    const Word& word = words[place / 64];
+  for (size_t i = 0, count = places.size(); i < count; ++i) {
+    const uint32_t place = places[i];
+    const RankedWord& word = words[place / 64];
     const uint64_t up_to_place = word.bits << (63 - place % 64);
     *kept = word.set_before + std::popcount(up_to_place) - 1;
     kept += up_to_place >> 63;
@@ -61,7 +63,10 @@ absl::Status ColumnError(ErrorReason reason,
 
 std::vector<uint32_t> Slots::SelectedValues() const {
   std::vector<uint32_t> values(selected.begin(), selected.end());
-  if (valid != nullptr) RankSetBits(bits(), length, values);
+  if (valid != nullptr) {
+    std::vector<RankedWord> words((length + 63) / 64);
+    RankSetBits(bits(), length, words, values);
+  }
   return values;
 }
 

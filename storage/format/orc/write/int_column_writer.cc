@@ -14,7 +14,7 @@ namespace {
 
 // The sum wraps at 64 bits.
 template <class T>
-SKEP_VECTORIZED IntRange WrappedRangeOf(const T* values, size_t count) {
+SKEP_VECTORIZED_TEMPLATE IntRange WrappedRangeOf(const T* values, size_t count) {
   T low = values[0], high = values[0];
   uint64_t sum = 0;
   for (size_t i = 0; i < count; ++i) {
