@@ -31,12 +31,14 @@ class LargeS3(MockS3):
 
     def __init__(self) -> None:
         self.latency = 0.0
+        self.requests = 0
         self.index: list[str] = []
         super().__init__()
 
     def dispatch(self, line: str, request: Request) -> Reply | None:
         time.sleep(self.latency)
         with self.lock:
+            self.requests += 1
             return self.serve(request)
 
     def serve_object(self, request: Request, key: str) -> Reply:

@@ -2,7 +2,8 @@
 """Keeps a large warehouse busy with streams, SQL, Trino, compaction, history and a replica.
 
 Every commit adds rows whose values cancel out, or moves an amount between two rows, so the sum of each snapshot is zero. Memory, open
-files and the store must level off. All retentions are cut to minutes, so that they end within the run.
+files and the store must level off. All retentions are cut to minutes, so that they end within the run. For the same reason
+each daemon first gets as many request ids as it remembers, which would take this load days.
 """
 
 import argparse
@@ -10,6 +11,7 @@ import collections
 import contextlib
 import itertools
 import os
+import queue
 import random
 import re
 import shutil
@@ -26,7 +28,7 @@ from pathlib import Path
 
 from bench_support import run
 
-sys.path += [str(Path(__file__).parents[2] / name) for name in ("remote", "thrift")]
+sys.path += [str(Path(__file__).parents[2] / name) for name in ("remote", "service", "tables", "thrift")]
 from trino_client import run_statement
 from warehouses import real_server
 
@@ -34,7 +36,7 @@ SETTINGS = {"initiator.interval": "10s", "cleaner.trash-retention": "5m", "notif
             "compactor.large-partition": "16KiB", "compactor.rewrite-interval": "2m"}
 STREAMED, UPDATED, BY_TRINO = ["hot.s0", "hot.s1"], [f"hot.u{i}" for i in range(4)], "hot.trino"
 HOT = [*STREAMED, *UPDATED, BY_TRINO]
-HOT_PARTITIONS, MAX_GROWTH = 3, 1.1
+HOT_PARTITIONS, MAX_GROWTH, REQUEST_IDS = 3, 1.03, 1_000_000
 
 
 class Site:
@@ -57,6 +59,26 @@ class Site:
 
     def sql(self, script: str) -> list[list[str]]:
         return [line.split("\t") for line in run(self.ctl, "sql", "-o", "hive", script).splitlines()]
+
+    def fill_request_ids(self) -> None:
+        from secure_daemon import METHODS, Client, message_factory  # they need the variables that main sets
+
+        request, reply = map(message_factory.GetMessageClass, (METHODS["Session"].input_type, METHODS["Session"].output_type))
+        outbox: queue.SimpleQueue[object] = queue.SimpleQueue()
+        outbox.put(request(hello={"session_id": os.urandom(16), "epoch": 1}))
+        with Client(self.endpoint).channel as channel:
+            call = channel.stream_stream("/skep.v1.SessionService/Session", request.SerializeToString, reply.FromString)
+            answers = (answer for message in call(iter(outbox.get, None)) for answer in message.answers)
+            number, opened = 1, []
+            for count in [500] * (REQUEST_IDS // 500) + [0]:
+                operations = [{"commit_transaction": {"txn_id": txn}} for txn in opened]
+                operations += [{"open_transactions": {"user": "soak", "request_id": os.urandom(16)}} for _ in range(count)]
+                outbox.put(request(answered_below=number, operations=[{"number": i, **one} for i, one in enumerate(operations, number)]))
+                number += len(operations)
+                answered = list(itertools.islice(answers, len(operations)))
+                opened = [txn for answer in answered if (txn := answer.open_transactions.first_txn_id)]
+                assert len(opened) == count, answered[-1]
+            outbox.put(None)
 
     def count(self, source: str) -> int:
         ((count, total),) = self.sql(f"SELECT count(*), sum(v) FROM {source}")
@@ -82,6 +104,8 @@ class Soak:
         self.stop = threading.Event()
 
     def fill(self) -> None:
+        self.source.fill_request_ids()
+        self.replica.fill_request_ids()
         values = ", ".join(f"(0, 1, '{p}'), (1, -1, '{p}')" for p in range(self.partitions))
         self.source.sql(f"CREATE TABLE seed (k int, v bigint) PARTITIONED BY (p string); INSERT INTO seed VALUES {values}")
         warehouse = self.source.home / "warehouse"
@@ -184,6 +208,7 @@ def main() -> None:
     parser.add_argument("--tables", type=int, default=2000)
     parser.add_argument("--partitions", type=int, default=50, help="of each table")
     options = parser.parse_args()
+    os.environ.update(SKEPD="", SKEPCTL="", SKEP_DESCRIPTORS=str(options.build / "proto/descriptor_set"))
     with contextlib.ExitStack() as stack:
         source = Site(stack, options.build, "--thrift.listen", "0")
         soak = Soak(source, Site(stack, options.build), options.tables, options.partitions)

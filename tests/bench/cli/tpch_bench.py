@@ -11,7 +11,7 @@ from pathlib import Path
 
 import duckdb
 from bench_support import daemon, run
-from query_suite import check_answers, compare_speed, create_table
+from query_suite import check_answers, compare_releases, compare_speed, create_table
 
 QUERIES = Path(__file__).with_name("tpch.sql").read_text().split("\n\n")[1:]
 TABLES = ["region", "nation", "supplier", "customer", "part", "partsupp", "orders", "lineitem"]
@@ -44,6 +44,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("--scale", default="1")
+    parser.add_argument("--earlier", type=Path, metavar="BUILD", help="compares the speed with that build, instead of DuckDB")
     options = parser.parse_args()
     duckdb.sql("SET enable_progress_bar = false")
     with daemon(options.build) as (skepctl, home):
@@ -51,6 +52,12 @@ def main() -> None:
         for table in TABLES:
             duckdb.sql(f"CREATE VIEW {table} AS FROM '{home}/{table}.parquet'")
         check_answers(skepctl, QUERIES)
+        if options.earlier:
+            with daemon(options.earlier) as (earlier, _):
+                for table in TABLES:
+                    load(earlier, home, table)
+                compare_releases(skepctl, earlier, "TPC-H", QUERIES)
+            return
         compare_speed(skepctl, "TPC-H", QUERIES)
         compare_speed(skepctl, "TPC-H from the cache", QUERIES, cached=True)
 
