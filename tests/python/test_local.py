@@ -74,6 +74,17 @@ class Local(unittest.TestCase):
         with skep.open_warehouse(self.path) as again:
             self.assertEqual(values(again), [0])
 
+    def test_an_open_warehouse_is_removed_and_made_again(self):
+        old = self.create()
+        shutil.rmtree(self.path)
+        with self.create():
+            old.close()
+            wait_for(lambda: len(self.processes(b"skepd")) == 1, "the end of the first daemon")
+            with skep.open_warehouse(self.path) as session:
+                session.sql("INSERT INTO t VALUES (1)")
+        with skep.open_warehouse(self.path) as session:
+            self.assertEqual(values(session), [0, 1])
+
     def test_refusals(self):
         self.create().close()
         copy = shutil.copytree(self.path, self.home / "copy")

@@ -32,16 +32,17 @@ def _find_daemon() -> str:
     raise Error("a local warehouse needs skepd: install the portable wheel, which contains it, or put it on the PATH")
 
 
-def _socket_path(state: Path) -> str:
-    """The path of a socket must be short, and an endpoint cannot have every character."""
-    if re.fullmatch(r"[\w./-]{,90}", str(state), re.ASCII):
-        return f"{state}/skepd.sock"
+def _socket_path(state: Path, inode: int) -> str:
+    """The inode tells it from that of a removed directory of this name, whose daemon may still run."""
+    # The path of a socket must be short, and an endpoint cannot have every character.
+    if re.fullmatch(r"[\w./-]{,100}", path := f"{state}/{inode}.sock", re.ASCII):
+        return path
     private = Path(f"/tmp/skep-{os.geteuid()}")
     private.mkdir(mode=0o700, exist_ok=True)
     found = private.lstat()
     if not stat.S_ISDIR(found.st_mode) or found.st_uid != os.geteuid() or found.st_mode & 0o077:
         raise Error(f"{private} is not your private directory; remove it, or use a warehouse with a short and plain path")
-    return f"{private}/{hashlib.sha256(bytes(state)).hexdigest()[:32]}.sock"
+    return f"{private}/{hashlib.sha256(os.fsencode(path)).hexdigest()[:32]}.sock"
 
 
 class LocalWarehouse:
@@ -55,13 +56,13 @@ class LocalWarehouse:
         try:
             self._make_directories()
             self._check_not_moved()
-            self._socket = _socket_path(self._state)
             self._users = os.open(self._state / "users.lock", os.O_RDWR | os.O_CREAT, 0o600)
         except OSError as error:
             raise invalid(f"cannot keep a warehouse in {self._root}: {error}; choose a directory that you may write",
                           field="directory") from error
-        self.endpoint = f"unix:{self._socket}"
         try:
+            self._socket = _socket_path(self._state, os.fstat(self._users).st_ino)
+            self.endpoint = f"unix:{self._socket}"
             fcntl.flock(self._users, fcntl.LOCK_SH)
             self._await_daemon()
         except BaseException:
@@ -71,8 +72,8 @@ class LocalWarehouse:
     def _make_directories(self) -> None:
         self._root.mkdir(parents=True, exist_ok=True)
         if set(os.listdir(self._root)) - {"lost+found"} and not self._state.exists():
-            raise invalid(f"{self._root} has files, but no {self._state.name}; choose a new or empty directory, "
-                          "or use skep.connect if a daemon serves this one", field="directory")
+            raise invalid(f"{self._root} has files, but no {self._state.name}; use skep.connect if a daemon serves it. "
+                          "Otherwise open a new directory, copy any tables into its `warehouse`, and run `skepctl import` on that", field="directory")
         self._state.mkdir(mode=0o700, exist_ok=True)
         if not (self._state / "skep.db").exists():
             self._tables.mkdir(exist_ok=True)
@@ -100,6 +101,7 @@ class LocalWarehouse:
                 if try_lock(lock.fileno()):
                     if started:
                         reason = "\n".join(log.read_text(errors="replace").splitlines()[-3:])
+                        reason = reason.replace("run skepd --check-config", "open it again")
                         raise Error(f"the daemon of {self._root} did not start. {log} ends with:\n{reason}")
                     self._start(lock.fileno(), log)
                     started = True
@@ -114,6 +116,8 @@ class LocalWarehouse:
     def _start(self, lock: int, log: Path) -> None:
         config = self._state / "skepd.toml"
         settings = {"server.listen": [self.endpoint], "store.path": str(self._state / "skep.db"), "warehouse.roots": [str(self._tables)]}
+        # A writer outwaits the transaction of a killed process.
+        settings |= {"txn.timeout": "20s", "txn.reaper_interval": "1s"}
         lines = [f"{key} = {json.dumps(value, ensure_ascii=False)}\n" for key, value in settings.items()]
         config.write_text("# Written at each start. Put your own settings in conf.d/*.toml.\n" + "".join(lines), encoding="utf-8")
         # These variables are meant for another daemon, or for this process.

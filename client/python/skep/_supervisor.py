@@ -37,12 +37,14 @@ def _start(command: list[str]) -> "subprocess.Popen[bytes]":
 
 def _supervise(users: int, command: list[str]) -> None:
     daemon = _start(command)
-    while not try_lock(users):
+    while os.fstat(users).st_nlink > 0 and not try_lock(users):
         time.sleep(_POLL_SECONDS)
         if daemon.poll() == -signal.SIGKILL:  # as when memory is short; any other end might only repeat itself
             daemon = _start(command)
         elif daemon.returncode is not None:
             return
+    if os.fstat(users).st_nlink == 0:  # the directory was removed, and a clean stop would write to its successor
+        daemon.kill()
     daemon.terminate()
     try:
         daemon.wait(_STOP_SECONDS)
