@@ -17,14 +17,16 @@ spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 40
-      securityContext: {runAsNonRoot: true, runAsUser: 7083, runAsGroup: 7083}
+      securityContext: {runAsNonRoot: true, runAsUser: 7083, runAsGroup: 7083, fsGroup: 7083, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: worker
           image: skep
-          args: [skepd, worker, --server, $(DAEMONS), --name, $(POD)]
+          args: [skepd, worker, --server, $(SKEP_ENDPOINT), --name, $(POD)]
+          envFrom:
+            - configMapRef: {name: skep}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: DAEMONS, valueFrom: {configMapKeyRef: {name: skep, key: SKEP_ENDPOINT}}}
+            - {name: SKEP_COMPACTOR_WORKERS, value: "1"}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           resources:
             requests: {cpu: "1", memory: 1Gi}
