@@ -32,12 +32,13 @@ void SetLibraryVariables() {
     if (!value.empty()) ::setenv(name, value.c_str(), /*replace=*/0);
   };
   set_default("SSL_CERT_FILE", HostCaFile());
-  set_default("TERMINFO_DIRS", "/etc/terminfo:/lib/terminfo:/usr/share/terminfo");
   std::error_code error;
   const auto libraries =
       std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path() /
       "lib/skep";
   if (error || !std::filesystem::exists(libraries / "sasl2", error)) return;
+  // The empty entry stands for the usual places, which a pager or an editor still needs.
+  set_default("TERMINFO_DIRS", libraries / "terminfo:");
   set_default("SASL_PATH", libraries / "sasl2");
   set_default("MARIADB_PLUGIN_DIR", libraries / "mariadb/plugin");
 #endif

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import ssl
 import subprocess
@@ -67,6 +68,13 @@ class Tarball(RootTest):
         self.assertIn("0 problems", self.ctl("check", "warehouse/sales.db/orders"))
         query = "SELECT current_user(), from_utc_timestamp(TIMESTAMP '2024-07-01 00:00:00', 'Europe/Berlin')"
         self.assertEqual(self.ctl("sql", "-o", "hive", query), "ann\t2024-07-01 02:00:00\n")
+
+    def test_the_shell_knows_the_terminal(self):
+        self.start()
+        command = shlex.join(map(str, self.root.command("skepctl", "sql", TERM="xterm-256color", **self.options)))
+        shown = run(["timeout", "--signal=KILL", "10", "script", "-qc", command, os.devnull], input="SELECT 6 * 7;\nquit;\n").stdout
+        self.assertIn("42", shown)
+        self.assertNotIn("dumb", shown)
 
     def test_tls(self):
         address = f"127.0.0.1:{free_port()}"
