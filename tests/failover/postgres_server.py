@@ -12,8 +12,8 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-# Debian keeps these programs off the PATH.
-BIN = Path(shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))).parent
+DEBIAN_BIN = max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]), default=None)
+BIN = Path(DEBIAN_BIN or shutil.which("initdb")).parent
 AS_OWNER = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
 
 

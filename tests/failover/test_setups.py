@@ -110,3 +110,18 @@ class SetupTest(GroupTest):
         self.sql("INSERT INTO t VALUES (2)")
         released.set()
         wait_for(self.a.is_standby, "the first daemon to stand by")
+
+
+class InterruptedCompaction(GroupTest):
+    def test_the_standby_keeps_the_finished_files(self):
+        server = self.enterContext(MockS3())
+        warehouse = warehouse_on_mock_s3(server)
+        self.enterContext(mock.patch.dict(os.environ, environment_without_settings() | warehouse.env, clear=True))
+        self.configure({"warehouse.roots": warehouse.root, "compactor.resume-size": "1B"})
+        self.start()
+        values = ", ".join(f"({k})" for k in range(30))
+        self.sql("CREATE TABLE u (k int) CLUSTERED BY (k) INTO 3 BUCKETS;" + 2 * f"INSERT INTO u VALUES {values};")
+        server.inject("PUT .*/base_.*/bucket_00002", lambda _: self.a.stop(signal.SIGKILL))
+        self.ctl("compact", "default.u", "--type", "major", "--wait")
+        self.assertIn("compaction.resumed", self.b.log())
+        self.assertEqual(self.sql("SELECT count(*), sum(k) FROM u"), ["60", "870"])
