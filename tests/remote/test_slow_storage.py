@@ -89,7 +89,7 @@ class LargeTable(SlowStorageTest):
         self.ctl("drop", "table", table, "--yes")
         with self.server.lock:
             self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
-        self.ctl("register", "table", table, location)
+        self.ctl("register", "table", table, location, "--timeout", "2m")
         self.kill_at_watermark(1)
         shutil.copytree(self.home / "store", self.home / "older")
         _, released = self.stall_all("prefix=.*/p=999/(&|$)")
@@ -114,6 +114,7 @@ class LargeTable(SlowStorageTest):
 
         self.stall_all("prefix=[^&]*/large/(&|$)")
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p = '0'"), "16\n")
+        self.server.faults.pop()  # only the sweeper may have met it
 
     def kill_at_watermark(self, write_id: int) -> None:
         wait_for(lambda: any(b"\nwrite id %d\n" % write_id in data for data, _ in list(self.server.objects.values())), "the watermark")
