@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/format/data_format.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/matching_properties.h"
 #include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/column_rules.h"
@@ -21,8 +22,6 @@
 
 namespace skep::rpc {
 namespace {
-
-constexpr char kForceMatchingProperty[] = "skep.column.matching.force";
 
 ColumnMatching MatchingAfter(const TableRow& table,
                              const Properties& set,
@@ -106,12 +105,6 @@ absl::Status CheckFilesMatch(fs::FileSystem& fs,
 }
 
 }  // namespace
-
-bool IsMatchingProperty(const std::string& key) {
-  const std::string name = AsciiLower(key);
-  return name == kColumnMatchingProperty || name == kForceMatchingProperty ||
-         name == "parquet.column.index.access" || name == "orc.force.positional.evolution";
-}
 
 bool TakeForcedMatching(Properties& set) {
   const bool forced = IsTrue(set, kForceMatchingProperty);

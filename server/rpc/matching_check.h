@@ -12,9 +12,6 @@
 
 namespace skep::rpc {
 
-// Whether the property has a say in the matching, or forces its change.
-bool IsMatchingProperty(const std::string& key);
-
 // Removes `skep.column.matching.force`, which is never stored. Returns whether it was true.
 bool TakeForcedMatching(Properties& set);
 

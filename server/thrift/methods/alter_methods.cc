@@ -9,7 +9,6 @@
 #include "proto/hive/s3a_scheme.h"
 #include "proto/wire/catalog_wire.h"
 #include "proto/wire/table_wire.h"
-#include "server/rpc/matching_check.h"
 #include "server/state/locations/locations.h"
 #include "server/thrift/column_changes.h"
 #include "server/thrift/directories.h"
@@ -21,6 +20,7 @@
 #include "storage/fs/s3_schemes.h"
 #include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/hive_view.h"
+#include "storage/model/hive/matching_properties.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/numbered_location.h"
@@ -100,12 +100,12 @@ v1::UpdateTableRequest TakeMatchingUpdate(v1::UpdateTableRequest& update) {
   v1::UpdateTableRequest matching;
   *matching.mutable_name() = update.name();
   for (const auto& [key, value] : update.set_properties()) {
-    if (rpc::IsMatchingProperty(key)) (*matching.mutable_set_properties())[key] = value;
+    if (IsMatchingProperty(key)) (*matching.mutable_set_properties())[key] = value;
   }
   for (const auto& [key, value] : matching.set_properties())
     update.mutable_set_properties()->erase(key);
   for (const std::string& key : update.unset_properties()) {
-    if (rpc::IsMatchingProperty(key)) matching.add_unset_properties(key);
+    if (IsMatchingProperty(key)) matching.add_unset_properties(key);
   }
   return matching;
 }
