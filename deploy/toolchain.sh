@@ -30,7 +30,7 @@ case "$SKEP_TOOLCHAIN" in
   conda)
     export PATH="$root/build/deps/conda/bin:$PATH" CMAKE_TOOLCHAIN_FILE="$root/deploy/cmake/CondaToolchain.cmake"
     export PYTHONNOUSERSITE=1 XDG_CACHE_HOME="$root/build/cache" npm_config_cache="$root/build/cache/npm"
-    export npm_config_update_notifier=false
+    export npm_config_update_notifier=false NODE_DISABLE_COMPILE_CACHE=1
     # pip and npm would trust only their own authorities, and not those that a site's proxy needs.
     for file in "${SSL_CERT_FILE:-}" /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem; do
       [[ ! -f "$file" ]] || export PIP_CERT="${PIP_CERT:-$file}" NODE_EXTRA_CA_CERTS="${NODE_EXTRA_CA_CERTS:-$file}"

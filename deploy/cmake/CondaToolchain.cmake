@@ -1,6 +1,6 @@
 # The compiler and the libraries that deploy/setup.sh takes from conda-forge. Nothing is taken from the system.
 get_filename_component(SKEP_CONDA_PREFIX "${CMAKE_CURRENT_LIST_DIR}/../../build/deps/conda" ABSOLUTE)
-set(CMAKE_CXX_COMPILER "${SKEP_CONDA_PREFIX}/bin/clang++" CACHE FILEPATH "The C++ compiler")
+set(CMAKE_CXX_COMPILER "${SKEP_CONDA_PREFIX}/bin/clang++" CACHE FILEPATH "The C++ compiler" FORCE)
 list(APPEND CMAKE_PREFIX_PATH "${SKEP_CONDA_PREFIX}")
 set(CMAKE_IGNORE_PREFIX_PATH / /usr /usr/local)
 set(ENV{PKG_CONFIG_LIBDIR} "${SKEP_CONDA_PREFIX}/lib/pkgconfig:${SKEP_CONDA_PREFIX}/share/pkgconfig")

@@ -16,7 +16,7 @@ LOADED_ON_DEMAND = ["libcurl.so.4", "libedit.so.2", "libgssapi_krb5.so.2", "libr
 PLUGINS = ["sasl2/libgssapiv2.so", "mariadb/plugin/caching_sha2_password.so", "mariadb/plugin/sha256_password.so",
            "mariadb/plugin/client_ed25519.so", "mariadb/plugin/dialog.so"]
 # This ncurses cannot find the host's descriptions, because it names their directories differently.
-TERMINALS = ["alacritty", "foot", "linux", "putty*", "rxvt*", "screen*", "tmux*", "vt[12][02]0", "xterm*"]
+TERMINALS = ["alacritty", "foot", "linux", "putty*", "rxvt*", "screen*", "tmux*", "vt100", "xterm*"]
 # What replaces the environment's directories in the libraries' default paths; the first match counts. The host's plugins, and the
 # files that configure them, are made for other versions of these libraries.
 HOST_PATHS = {"/ssl": "/etc/skep/ssl", "/etc/gss": "/etc/skep/gss", "/etc": "/etc", "/var": "/var", "/lib": "/usr/lib/skep", "": "/usr"}
