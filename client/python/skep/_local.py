@@ -73,7 +73,8 @@ class LocalWarehouse:
         self._root.mkdir(parents=True, exist_ok=True)
         if set(os.listdir(self._root)) - {"lost+found"} and not self._state.exists():
             raise invalid(f"{self._root} has files, but no {self._state.name}; use skep.connect if a daemon serves it. "
-                          "Otherwise open a new directory, copy any tables into its `warehouse`, and run `skepctl import` on that", field="directory")
+                          "Otherwise put the store back, or open a new directory. `skepctl --endpoint SESSION.ENDPOINT import` takes tables that "
+                          "you copy into its `warehouse`, but without their store, rolled-back writes can come back", field="directory")
         self._state.mkdir(mode=0o700, exist_ok=True)
         if not (self._state / "skep.db").exists():
             self._tables.mkdir(exist_ok=True)
