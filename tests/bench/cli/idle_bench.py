@@ -49,7 +49,7 @@ def main() -> None:
             run(skepctl, "register", "table", "default.large", f"{warehouse.root}/default.db/large")
             await_quiet(server)
         server.requests = 0
-        # At its start the daemon sweeps. The initiator and the monitor also look at each partition, but only then.
+        # At its start the daemon sweeps. The initiator also looks at each partition, but only then.
         os.environ["SKEP_INITIATOR_ENABLED"] = "false"
         with killed_daemon(options.build, home, warehouse.root):
             await_quiet(server)
