@@ -94,11 +94,15 @@ class SetupTest(GroupTest):
         self.sql("INSERT INTO t VALUES (3)")
         self.assertEqual(self.rows(), [1, 2, 3])
 
-    def test_a_handover_does_not_wait_for_storage_that_hangs(self):
+    def use_mock_s3(self):
         server = self.enterContext(MockS3())
         warehouse = warehouse_on_mock_s3(server)
         self.enterContext(mock.patch.dict(os.environ, {**environment_without_settings(), **warehouse.env}, clear=True))
         self.configure({"warehouse.roots": warehouse.root})
+        return server
+
+    def test_a_handover_does_not_wait_for_storage_that_hangs(self):
+        server = self.use_mock_s3()
         self.start()
         released = threading.Event()
         self.addCleanup(released.set)
@@ -111,13 +115,9 @@ class SetupTest(GroupTest):
         released.set()
         wait_for(self.a.is_standby, "the first daemon to stand by")
 
-
-class InterruptedCompaction(GroupTest):
-    def test_the_standby_keeps_the_finished_files(self):
-        server = self.enterContext(MockS3())
-        warehouse = warehouse_on_mock_s3(server)
-        self.enterContext(mock.patch.dict(os.environ, environment_without_settings() | warehouse.env, clear=True))
-        self.configure({"warehouse.roots": warehouse.root, "compactor.resume-size": "1B"})
+    def test_the_standby_keeps_the_finished_files_of_a_compaction(self):
+        server = self.use_mock_s3()
+        self.configure({"compactor.resume-size": "1B"})
         self.start()
         values = ", ".join(f"({k})" for k in range(30))
         self.sql("CREATE TABLE u (k int) CLUSTERED BY (k) INTO 3 BUCKETS;" + 2 * f"INSERT INTO u VALUES {values};")
