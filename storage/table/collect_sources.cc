@@ -60,7 +60,7 @@ class Collector {
       const acid::DataFileName name = acid::ParseFileName(fs::BaseName(original.relative_path));
       SKEP_ASSIGN_OR_RETURN(auto tail, ReadFileTail(fs_, path, std::nullopt));
       if (tail == nullptr) continue;
-      if (acid::IsDataFileName(name.name)) NoteFound(original.relative_path, *tail);
+      NoteFound(original.relative_path, *tail);
       SourceFile file{.path = path, .tail = tail};
       if (orc::HasAcidSchema(*tail)) {
         SKEP_RETURN_IF_ERROR(AddWithOwnIdentity(std::move(file)));

@@ -217,6 +217,16 @@ class DamageTest(FilesCase):
         os.remove(stray)
         self.assertEqual(self.ids("a"), [1])
 
+    def test_a_stray_file_with_row_ids_is_refused_whatever_its_name(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1); INSERT INTO a VALUES (2, 2)")
+        stray = shutil.copy(self.one("a", "p=2/delta_*/b*"), self.path("a") / "p=1/bucket_00000.bak")
+        self.select_fails(f"{stray} was not written by any commit", "a")
+        self.fails(str(stray), "doctor", "--all")
+        self.ctl("accept-files", f"{self.database}.a", "--yes")
+        self.assertEqual(self.ids("a"), [1, 2, 2])
+        stray.unlink()
+        self.select_fails("is missing", "a")
+
     def test_a_shortened_file_is_not_accepted(self):
         table = f"{self.database}.a"
         self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int) STORED AS TEXTFILE; INSERT INTO a VALUES (1, 1), (2, 2);"

@@ -321,6 +321,14 @@ class RecordComparer {
   FileComparison result_;
 };
 
+// A file with row ids of its own is read whatever its name. Readers refuse other oddly named files.
+absl::StatusOr<bool> IsOriginalData(fs::FileSystem& fs, const std::string& path) {
+  if (acid::IsDataFileName(fs::BaseName(path))) return true;
+  const auto tail = ReadFileTail(fs, path, std::nullopt);
+  if (ReasonOf(tail.status()) == ErrorReason::kStorageUnreadable) return tail.status();
+  return tail.ok() && *tail != nullptr && orc::HasAcidSchema(**tail);
+}
+
 }  // namespace
 
 absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
@@ -358,9 +366,10 @@ absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
                                         TableKind kind) {
   FileSizes files;
   for (const acid::OriginalFile& file : selection.originals) {
-    if (kind == TableKind::kFullAcid && acid::IsDataFileName(fs::BaseName(file.relative_path))) {
-      files.emplace(file.relative_path, file.size);
-    }
+    if (kind != TableKind::kFullAcid) break;
+    SKEP_ASSIGN_OR_RETURN(const bool is_data,
+                          IsOriginalData(fs, fs::JoinPath(dir, file.relative_path)));
+    if (is_data) files.emplace(file.relative_path, file.size);
   }
   const std::vector<const acid::AcidDir*> chosen = ChosenDirectories(selection);
   std::vector<FileSizes> listed(chosen.size());
