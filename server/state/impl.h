@@ -323,7 +323,7 @@ struct State::Impl {
   ViewLock ViewLockOf(const ViewLockRow& row) const;
   TableChange ChangeSince(const WriteIdSnapshot& list, CommitSeq seq) const;
 
-  // -- compaction (compaction_commands.cc)
+  // -- compaction (compaction_commands.cc, claim_commands.cc)
 
   // A row under the next id.
   CompactionRow NewRow(const TableRow& table,

@@ -1,0 +1,361 @@
+// A worker's claim on a compaction, from its start to its end. Its lease is that of its
+// transaction, so neither can outlive the other.
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "server/state/compaction/compaction_rules.h"
+#include "server/state/compaction/install_lock.h"
+#include "server/state/compaction/request_checks.h"
+#include "server/state/errors.h"
+#include "server/state/impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/hive/row_order.h"
+#include "storage/model/known_properties.h"
+#include "storage/model/rebalance_mark.h"
+
+namespace skep::state {
+namespace {
+
+// The names of `overrides` are in lower case, and the table's in any.
+TableRow WithOverrides(TableRow table, const Properties& overrides) {
+  std::erase_if(table.properties,
+                [&](const auto& one) { return overrides.contains(AsciiLower(one.first)); });
+  table.properties.insert(overrides.begin(), overrides.end());
+  return table;
+}
+
+LockTarget WorkerLock(const TableRow& table, const CompactionRow& row) {
+  return {{table.name.database, table.name.table, row.partition},
+          row.type == CompactionType::kRebalance ? LockKind::kExclWrite : LockKind::kSharedRead};
+}
+
+bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
+  if (row.state != CompactionState::kInitiated || s.suspended.contains(row.table)) return false;
+  if (!s.CheckRootOf(s.registry.Find(row.table)->location).ok()) return false;
+  // A delete above an open write id would be left out and refer to row ids that are gone.
+  if (row.type == CompactionType::kRebalance && s.write_ids.open_count(row.table) > 0) return false;
+  return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));
+}
+
+void NoteActiveWorker(State::Impl& s, const std::string& worker, Now now) {
+  std::erase_if(s.active_workers, [&](const auto& entry) { return entry.second <= now.mono; });
+  s.active_workers[worker] = now.mono + std::chrono::minutes(1);
+}
+
+// Back to where another worker may take it.
+void Unclaim(CompactionRow& row, const std::string& why) {
+  row.state = CompactionState::kInitiated;
+  row.worker.clear();
+  row.txn = TxnId();
+  row.highest_write_id = WriteId();
+  row.start_time = Timestamp();
+  row.bytes = {};
+  row.error = why;
+}
+
+// A delta with a Hive 3 name is read by every snapshot that sees one of its write ids. Trino and
+// the readers of insert-only tables cannot then skip the rows of the others. They do skip a newer
+// base.
+bool DeltaWouldShowLaterWrites(const State::Impl& s,
+                               const TableRow& table,
+                               CommitSeq seq,
+                               WriteId high) {
+  if (NamingOf(table, s.options) == OutputNaming::kHive4) return false;
+  CommitSeq oldest = seq;
+  if (table.kind == TableKind::kInsertOnly) {
+    oldest = s.live.OldestIn(table.created_seq, seq);
+  } else if (s.options.trino.outputs_are_read_early()) {
+    for (const TxnId id : s.pins.Of(table.id, table.name.database, seq)) {
+      const OpenTxn* txn = s.txns.Find(id);
+      if (txn == nullptr || txn->row.snapshot_seq < table.created_seq) continue;
+      oldest = std::min(oldest, txn->row.snapshot_seq);
+    }
+  }
+  const WriteIdSnapshot seen{.ids = *s.write_ids.At(table.id, oldest, table.next_write_id)};
+  return seen.ForCompactor().ids.high < high.value();
+}
+
+// Whether the next claim would see a write id that is committed now.
+bool CanCommitEmptyWrite(const State::Impl& s, const TableRow& table) {
+  return !IsTrue(table.properties, kReadOnlyProperty) && s.CheckNotSuspended(table.id).ok() &&
+         s.write_ids.CompactorHigh(table.id, table.next_write_id).Next() == table.next_write_id;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimCompaction& command,
+                                                                    Now now,
+                                                                    Unit& unit) {
+  Impl& s = *impl_;
+  // Bounds the cost of WakesCompactors. Workers find the others when they next poll.
+  constexpr size_t kMaxBlockedClaims = 16;
+  const std::string& worker = command.worker;
+  const std::string pool = CanonicalPool(command.pool);
+  NoteActiveWorker(s, worker, now);
+  std::erase_if(s.blocked_claims, [&](CompactionId id) {
+    const CompactionRow* row = s.queue.Find(id);
+    return row == nullptr || row->state != CompactionState::kInitiated ||
+           PoolMayClaim(pool, *row, s.options, now.wall) || IsClaimable(s, *row);
+  });
+  for (CompactionId id : s.queue.InState(CompactionState::kInitiated)) {
+    if (!PoolMayClaim(pool, *s.queue.Find(id), s.options, now.wall)) continue;
+    // Blocked: another entry's turn (W-42: no failure is counted).
+    if (!IsClaimable(s, *s.queue.Find(id))) {
+      if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
+      continue;
+    }
+    CompactionRow row = *s.queue.Find(id);
+    if (!command.sorts && row.properties.contains(std::string(kRebalanceOrderProperty))) {
+      row.error = fmt::format(
+          "the worker {} is too old to sort rows; upgrade it, or ask again in another pool",
+          Printable(worker));
+      s.FinishRow(std::move(row), CompactionState::kRefused, now, unit);
+      return std::nullopt;
+    }
+    const TableRow* table = s.registry.Find(row.table);
+    const LockTarget target = WorkerLock(*table, row);
+    TxnFacts txn;
+    txn.type = TxnType::kCompaction;
+    txn.client = s.clients.Get(
+        {"skep",
+         worker,
+         fmt::format("compaction {} of {}", id.value(), ObjectName(row.name, row.partition))});
+    txn.timeout_ms = s.options.claim_lease.count();
+    OpenTxn& open = s.OpenOne(std::move(txn), Pins::Reach::kNamed, now, unit);
+    open.compaction = id;
+    AcquireLocks locks;
+    locks.txn = open.row.id;
+    locks.components.push_back({target.resource, target.kind, std::nullopt, false});
+    SKEP_ASSIGN_OR_RETURN(LockRows::Request request, s.MakeLockRequest(locks, &open, now));
+    s.Enqueue(std::move(request), IfBlocked::kWait, now, unit);
+    row.state = CompactionState::kWorking;
+    row.worker = worker;
+    row.claim += 1;
+    row.txn = open.row.id;
+    row.start_time = now.wall;
+    s.queue.Save(row, unit);
+    return ClaimedCompaction{row, *table, {}, {}};
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
+                                                   int64_t claim,
+                                                   Now now,
+                                                   Unit& unit) {
+  const CompactionRow* row = queue.Find(id);
+  if (row == nullptr) return NoSuchCompaction(id);
+  const auto lost = [&](std::string_view how) {
+    return CompactionMayNot(
+        id, "continue", fmt::format("claim {} {}; discard its output", claim, how));
+  };
+  if (row->claim != claim) return lost(fmt::format("was superseded by claim {}", row->claim));
+  if (row->state == CompactionState::kCancelled) {
+    const absl::Status error = lost("has ended, the compaction is CANCELLED");
+    auto metadata = MetadataOf(error);
+    metadata["state"] = "CANCELLED";
+    return MakeError(ReasonOf(error), MessageOf(error), metadata);
+  }
+  if (row->state != CompactionState::kWorking) {
+    return lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
+  }
+  if (!Use(row->txn, now, unit).ok()) return lost("was not renewed in time");
+  return *queue.Find(id);
+}
+
+absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
+                                                         int64_t claim,
+                                                         Now now,
+                                                         Unit& unit) {
+  Impl& s = *impl_;
+  SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(id, claim, now, unit));
+  const OpenTxn& txn = *s.txns.Find(row.txn);
+  if (txn.row.snapshot_seq > s.published) return NotPublishedYet(row.txn);
+  const TableRow& table = *s.registry.Find(row.table);
+  ClaimedCompaction view;
+  view.write_ids = s.ListOf(table, txn, CommitSeq()).first.ForCompactor();
+  view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
+  view.table = WithOverrides(table, row.properties);
+  view.naming = NamingOf(table, s.options);
+  view.files = s.files.Of(table, row.partition);
+  const WriteId high(view.write_ids.ids.high);
+  if (row.type == CompactionType::kMinor &&
+      DeltaWouldShowLaterWrites(s, table, txn.row.snapshot_seq, high)) {
+    row.type = CompactionType::kMajor;
+    row.reason += "; ran as a major compaction because of Hive 3 names and an older reader";
+    s.queue.Save(row, unit);
+  }
+  if (row.highest_write_id != high) {
+    row.highest_write_id = high;
+    s.queue.Save(row, unit);
+  }
+  view.row = std::move(row);
+  return view;
+}
+
+absl::StatusOr<ClaimedCompaction> Compactions::PreviewClaim(
+    const EnqueueCompaction& command) const {
+  const Impl& s = *impl_;
+  const TableRow* table = s.registry.Find(command.table);
+  if (table == nullptr) return NoSuchTable(command.table);
+  SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
+  const std::string partition = s.registry.DirectoryOf(table->id, spelled);
+  SKEP_RETURN_IF_ERROR(CheckCompactionRequest(s, *table, partition, command));
+  SKEP_ASSIGN_OR_RETURN(TableView view, impl_->parts.catalog.View(table->id));
+  return ClaimedCompaction{{.partition = partition,
+                            .type = command.type,
+                            .txn = s.txns.next(),
+                            .buckets = command.buckets},
+                           WithOverrides(*table, command.properties),
+                           view.write_ids.ForCompactor(),
+                           std::move(view.txns),
+                           NamingOf(*table, s.options),
+                           s.files.Of(*table, partition)};
+}
+
+bool Compactions::WakesCompactors(const Unit& unit) const {
+  const Impl& s = *impl_;
+  const auto puts_compaction = [](const Effect& effect) {
+    return std::holds_alternative<Put<CompactionRow>>(effect);
+  };
+  const auto is_unblocked = [&](CompactionId id) {
+    const CompactionRow* row = s.queue.Find(id);
+    return row != nullptr && IsClaimable(s, *row);
+  };
+  return std::ranges::any_of(unit.effects(), puts_compaction) ||
+         std::ranges::any_of(s.blocked_claims, is_unblocked);
+}
+
+absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
+  NoteActiveWorker(s, row.worker, now);
+  if (row.bytes != command.bytes) {
+    row.bytes = command.bytes;
+    s.queue.Save(row, unit);
+  }
+  return command.lock ? LockForInstall(s, row, command.queue, now, unit) : absl::OkStatus();
+}
+
+absl::Status Compactions::Publish(const PublishCompaction& command, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  const CompactionRow* before = s.queue.Find(command.id);
+  // Whatever became of the cleaning since: the output is visible, and must not be thrown away.
+  const bool again =
+      before != nullptr && before->claim == command.claim && !before->published_seq.is_none();
+  if (again) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
+  if (command.highest_write_id > row.highest_write_id) {
+    return InvalidField("highest_write_id",
+                        fmt::format("{} is above {}, the highest that the claim's view allows",
+                                    command.highest_write_id.value(),
+                                    row.highest_write_id.value()));
+  }
+  if (s.txns.Find(row.txn)->row.abort_only) {
+    return CompactionMayNot(
+        command.id, "publish", "an operator released its lock by force; return the claim");
+  }
+  // A worker that lists no files has not verified its inputs either.
+  if (const auto damage = s.damaged.find({row.table, row.partition});
+      !command.files && damage != s.damaged.end()) {
+    return CompactionMayNot(command.id, "publish", std::string(damage->second.message()));
+  }
+  if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
+    // Row ids change, so it conflicts both ways like an update of every row.
+    const std::set<Write> writes = {{row.table, row.partition, WriteOp::kUpdate}};
+    if (const auto conflict =
+            DecideCommit(writes, s.marks, s.txns.Find(row.txn)->row.snapshot_seq)) {
+      return CompactionMayNot(
+          command.id,
+          "publish",
+          fmt::format("transaction {} changed rows during the rebalance; run it again",
+                      conflict->winner.value()));
+    }
+    s.ApplyWrites(row.txn, writes, now, unit);
+    s.registry.Change(row.table)->properties[kRebalancedProperty] =
+        std::to_string(unit.seq().value());
+  }
+  if (command.promoted && row.type == CompactionType::kMinor) {
+    row.type = CompactionType::kMajor;
+    row.reason += "; ran as a major compaction because of Hive 3 names";
+  }
+  if (command.files) {
+    s.files.Put(row.table, row.partition, *command.files, unit, command.checksums, now.wall);
+  } else {
+    const WriteId id = command.highest_write_id;
+    s.files.AddUnrecorded({row.table, row.partition, id, id}, unit);
+  }
+  row.bytes = command.bytes;
+  row.nothing_to_do = command.nothing_to_do;
+  row.state = CompactionState::kReadyForCleaning;
+  row.highest_write_id = command.highest_write_id;
+  row.published_seq = unit.seq();
+  row.commit_time = now.wall;
+  row.error.clear();
+  const TxnId txn = row.txn;
+  s.row_changes.Compacted(row.table, unit.seq());
+  s.queue.Save(std::move(row), unit);
+  s.EndTxn(txn, {}, now, unit);
+  return absl::OkStatus();
+}
+
+absl::Status Compactions::Finish(const FinishCompaction& command, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  const bool possible = command.state == CompactionState::kFailed ||
+                        command.state == CompactionState::kRefused ||
+                        command.state == CompactionState::kInitiated;
+  if (!possible) {
+    return InvalidField("state",
+                        fmt::format("a claim ends as FAILED, REFUSED or INITIATED, not {}",
+                                    CompactionStateName(command.state)));
+  }
+  const CompactionRow* before = s.queue.Find(command.id);
+  if (before != nullptr && before->claim == command.claim && before->state == command.state) {
+    return absl::OkStatus();
+  }
+  SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
+  const TxnId txn = row.txn;
+  if (command.needs_write_id && CanCommitEmptyWrite(s, *s.registry.Find(row.table))) {
+    s.GiveWriteId(*s.txns.Find(txn), row.table, unit);
+    Unclaim(row, "");
+    s.queue.Save(std::move(row), unit);
+    s.EndTxn(txn, {}, now, unit);  // it has written nothing
+    return absl::OkStatus();
+  }
+  row.error = command.message;
+  row.nothing_to_do = command.nothing_to_do && command.state == CompactionState::kRefused;
+  if (command.damaged) {
+    s.SetDamage(
+        row.table, row.partition, MakeError(ErrorReason::kMalformedDirectory, command.message));
+  }
+  if (!command.damaged_file.empty()) {
+    s.SetDamagedFile({row.table, row.partition, command.damaged_file, {}}, now, unit);
+  }
+  // Brings the initiator back without a new write.
+  if (command.state == CompactionState::kFailed)
+    s.changes.Record(row.table, row.partition, unit.seq());
+  if (command.state == CompactionState::kInitiated) {
+    Unclaim(row, command.message);
+    s.queue.Save(std::move(row), unit);
+  } else {
+    s.FinishRow(std::move(row), command.state, now, unit);
+  }
+  // Aborted also where there was nothing to do: whatever lies under its `_vN` must never count.
+  s.EndTxn(txn, {AbortCause::kCompaction, Impl::EndedBy::kOwner, command.message}, now, unit);
+  return absl::OkStatus();
+}
+
+void State::Impl::ReturnClaim(CompactionId id, const std::string& why, Unit& unit) {
+  const CompactionRow* found = queue.Find(id);
+  if (found == nullptr || found->state != CompactionState::kWorking) return;
+  CompactionRow row = *found;
+  Unclaim(row, fmt::format("claim {} of {} ended: {}", row.claim, row.worker, why));
+  queue.Save(std::move(row), unit);
+}
+
+}  // namespace skep::state
