@@ -176,6 +176,7 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
     const compact::CostDecision decision = compact::DecideByCost(
         outlook.facts, CostFactsOf(fs, dir, selection, sizes, naming, now), *rules.cost);
     outlook.decision = decision;
+    outlook.thresholds = decision.thresholds;
     outlook.after_write_id = decision.after_write_id;
     if (const auto delay = decision.recheck_in)
       outlook.recheck = std::min(outlook.recheck.value_or(Timestamp::max()), now + *delay);

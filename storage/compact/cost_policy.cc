@@ -78,13 +78,15 @@ CostDecision DecideWhileBusy(const ObjectFacts& facts,
   const bool outgrown = facts.delta_bytes + 10 * delete_bytes > facts.base_bytes &&
                         (facts.base_bytes > 0 || too_many);
   const bool wants_major = outgrown || (too_many && !has_minor);
+  CostDecision decision{.thresholds = {.delta_pct = 1, .delta_num = limit}};
   if (wants_major &&
       (cost.base_age >= limits.rewrite_interval || facts.delta_count > kMaxDeferredDeltas)) {
-    return {
-        {CompactionType::kMajor,
-         count + (outgrown ? ", which outweigh its base" : fmt::format(", more than {}", limit))}};
+    decision.type = CompactionType::kMajor;
+    decision.reason =
+        count + (outgrown ? ", which outweigh its base" : fmt::format(", more than {}", limit));
+    return decision;
   }
-  CostDecision decision{.recheck_in = kQuietPeriod - cost.quiet_for};
+  decision.recheck_in = kQuietPeriod - cost.quiet_for;
   if (too_many && has_minor) {
     decision.type = CompactionType::kMinor;
     decision.reason =

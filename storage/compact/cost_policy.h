@@ -40,6 +40,7 @@ struct CostDecision : Decision {
   int64_t after_write_id = 0;  // a minor compaction leaves the deltas up to this alone
   // When the decision may change without a write.
   std::optional<std::chrono::milliseconds> recheck_in = {};
+  Thresholds thresholds = {};  // those that were applied
 };
 
 // Whether DecideByCost applies in place of Decide.

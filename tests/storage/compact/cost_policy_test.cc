@@ -23,6 +23,8 @@ TEST(DecideByCost, MergesOnlyTheNewerDeltasOfABusyPartition) {
   const CostDecision decision = DecideFor({400, 50, 9, 1, 1, 1, 1, 1, 1});
   EXPECT_EQ(decision.type, CompactionType::kMinor);
   EXPECT_EQ(decision.after_write_id, 2);
+  EXPECT_EQ(decision.thresholds.delta_num, 8);
+  EXPECT_EQ(decision.thresholds.delta_pct, 1);
 }
 
 TEST(DecideByCost, RewritesABusyBaseOncePerInterval) {
