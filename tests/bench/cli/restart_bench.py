@@ -85,6 +85,18 @@ def killed_daemon(build: Path, home: Path, root: str) -> Iterator[None]:
             reader.join()
 
 
+@contextlib.contextmanager
+def warehouse_on_large_s3(build: Path) -> Iterator[tuple]:
+    """Yields the mock, the warehouse's root, the command of skepctl and what starts a daemon. Replaces the environment."""
+    with LargeS3() as server, tempfile.TemporaryDirectory() as name:
+        home, warehouse = Path(name), warehouse_on_mock_s3(server)
+        env = {**environment_without_settings(), **warehouse.env}
+        os.environ.clear()
+        os.environ.update(env)
+        skepctl = [str(build / "client/cli/skepctl"), "-e", f"unix:{home}/socket", "--quiet", "--timeout", "1h"]
+        yield server, warehouse.root, skepctl, partial(killed_daemon, build, home, warehouse.root)
+
+
 def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> None:
     """All partitions but one are empty, which costs a check no less. Registering makes their column a string."""
     run(skepctl, "sql", "CREATE TABLE seed (k int) PARTITIONED BY (p int); INSERT INTO seed VALUES (7, 0)")
@@ -104,13 +116,7 @@ def main() -> None:
     parser.add_argument("--partitions", type=int, default=100_000)
     parser.add_argument("--latency-ms", type=float, default=20)
     options = parser.parse_args()
-    with LargeS3() as server, tempfile.TemporaryDirectory() as name:
-        home, warehouse = Path(name), warehouse_on_mock_s3(server)
-        env = {**environment_without_settings(), **warehouse.env}
-        os.environ.clear()
-        os.environ.update(env)
-        skepctl = [str(options.build / "client/cli/skepctl"), "-e", f"unix:{home}/socket", "--quiet", "--timeout", "1h"]
-        start = partial(killed_daemon, options.build, home, warehouse.root)
+    with warehouse_on_large_s3(options.build) as (server, root, skepctl, start):
 
         def use(what: str, statement: str, expected: str) -> float:
             rows: list[str] = []
@@ -120,7 +126,7 @@ def main() -> None:
             return took
 
         with start():
-            fill(server, skepctl, warehouse.root, options.partitions)
+            fill(server, skepctl, root, options.partitions)
         server.latency = options.latency_ms / 1000
         print(f"after a restart, with {options.partitions:,} partitions and {options.latency_ms:g} ms per request:")
         with start():
