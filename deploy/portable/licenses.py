@@ -1,6 +1,7 @@
 """Collects the licences of the libraries that come from conda-forge."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -25,7 +26,11 @@ def copy_licenses(prefix: Path, files: set[Path], target: Path) -> None:
             shutil.copy(Path(packages["binutils"]["extracted_package_dir"]) / "info/licenses/COPYING3", target / name)
         elif package["license"] != "blessing":  # SQLite is in the public domain
             shutil.copytree(info / "licenses", target / name)
+        for file in package["files"]:  # some have the full text, or that of the code they include, only among their documents
+            if re.fullmatch(r"share/doc/[^/]+/LICEN[CS]E[^/]*", file):
+                shutil.copy(prefix / file, target / name)
         lines.append(f"{name} {package['version']} ({package['build']}): {package['license']}")
     if unclaimed:
         raise SystemExit(f"no package has {sorted(unclaimed)}; remove {prefix} and run again")
+    shutil.copy(Path(__file__).with_name("grpc_notices.txt"), target / "libgrpc/NOTICES")
     (target / "packages.txt").write_text("\n".join(lines) + "\n")

@@ -26,4 +26,4 @@ fi
 (($#)) || set -- test_kubernetes test_portable
 cd "$root/tests/packaging"
 SKEPD="${SKEPD:-$root/build/portable/server/daemon/skepd}" SKEPCTL='' \
-  PYTHONPATH="$deps/kubernetes/python:../tables:../remote:../service:../failover" python3 -B -m unittest --verbose "$@"
+  PYTHONPATH="$deps/kubernetes/python:$deps/python:../tables:../remote:../service:../failover" python3 -B -m unittest --verbose "$@"

@@ -13,9 +13,10 @@ from pathlib import Path
 
 from bare_root import CA_FILE, SOURCE, USER, BareRoot, succeed
 from certificates import make_certificate
+from confluent_kafka import Producer
 from launcher import Skepd, run
 from mock_s3 import MockS3
-from postgres_server import free_port
+from postgres_server import Postgres, free_port
 from warehouses import real_server, s3_warehouse, warehouse_on_mock_s3
 
 PACKAGES = Path(os.environ["SKEP_PACKAGES"])
@@ -82,6 +83,30 @@ class Tarball(RootTest):
         self.ctl("-e", address, "--tls-ca", "ca.crt", "sql", FILL)
         self.assert_filled("-e", address, "--tls-ca", "ca.crt")
         self.fails("TLS|certificate", "-e", address, "--tls-ca", f"/{CA_FILE}", "--timeout", "2s", "status")
+
+    def test_a_store_in_postgres(self):
+        postgres = Postgres()
+        self.addCleanup(postgres.close)
+        del self.options["SKEP_STORE_PATH"]
+        with self.start("--store.url", postgres.url()):
+            self.ctl("sql", FILL)
+        self.start("--store.url", postgres.url())
+        self.assert_filled()
+
+    def test_kafka(self):
+        producer = Producer({"test.mock.num.brokers": 1, "log_level": 0, "compression.type": "zstd"})
+        [broker] = producer.list_topics(timeout=30).brokers.values()
+        for _ in range(42):
+            producer.produce("t", '{"k": 1}')
+        self.assertEqual(producer.flush(60), 0)
+        self.start()
+        self.ctl("sql", "CREATE TABLE t (k int)")
+        self.ctl("ingest", "default.t", "--kafka", f"{broker.host}:{broker.port}", "--topic", "t", "--until-end")
+        self.assert_filled()
+
+    def test_the_licences_are_whole(self):
+        for name, text in {"pcre2": "Philip Hazel", "librdkafka": "cJSON", "libgrpc": "WIDE Project", "libstdcxx": "TERMS AND CONDITIONS"}.items():
+            succeed("grep", "-rq", text, self.root.home / "any where/share/licenses/skep" / name)
 
     def use_s3(self, warehouse):
         self.options |= {name: value for name, value in warehouse.env.items() if name.startswith("AWS_")}
