@@ -45,6 +45,7 @@ install_packages() {  # install_packages LIST...
 install_toolchain() {  # install_toolchain [tests]
   if [[ "$SKEP_TOOLCHAIN" == conda ]]; then
     "$root/deploy/portable/install.sh" conda build "$@"
+    ln -sf libedit.so.0 "$deps/conda/lib/libedit.so.2"  # Debian's number for the same interface, which skepctl loads
     hash -r
   else
     install_packages "$root/deploy/packages.txt" ${1:+"$root/deploy/test-packages.txt"}

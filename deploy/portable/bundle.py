@@ -81,8 +81,7 @@ class Bundle:
         stem = stem_of(name)
         if stem not in self.names:
             self.names[stem] = private_name(name)
-            # libedit's number differs between distributions, although its interface does not.
-            self.copy((self.prefix / "lib" / file for file in (name, f"mariadb/{name}", f"{stem}.so")), self.directory / self.names[stem])
+            self.copy((self.prefix / "lib" / file for file in (name, f"mariadb/{name}")), self.directory / self.names[stem])
         return self.names[stem]
 
     def copy(self, candidates: Iterable[Path], target: Path) -> None:
