@@ -51,8 +51,10 @@ for lock; do
   [[ "$(micromamba --version 2>/dev/null)" == 2.* ]] || { fetch_installer; hash -r; }
   { echo @EXPLICIT; sed "s|^|$channel/|" "$here/$lock.lock"; } >"$cache/$lock.txt"
   if [[ -d "$prefix" ]]; then action=install; else action=create; fi
-  HOME="$cache" CONDA_PKGS_DIRS="$cache/pkgs" micromamba "$action" --yes --quiet --no-rc --root-prefix "$cache" \
-    --prefix "$prefix" --file "$cache/$lock.txt" >&2 ||
+  HOME="$cache" CONDA_PKGS_DIRS="$cache/pkgs" micromamba "$action" --yes --no-rc --root-prefix "$cache" \
+    --prefix "$prefix" --file "$cache/$lock.txt" &>"$cache/log" || {
+    tail -n 15 "$cache/log" >&2
     fail "cannot install the packages from $channel; run again, or set SKEP_CONDA_CHANNEL to a mirror of conda-forge"
+  }
   echo "$prefix $(<"$here/$lock.lock")" >"$prefix/$lock.pin"
 done
