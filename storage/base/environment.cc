@@ -32,6 +32,10 @@ void SetLibraryVariables() {
     if (!value.empty()) ::setenv(name, value.c_str(), /*replace=*/0);
   };
   set_default("SSL_CERT_FILE", HostCaFile());
+  // gRPC's event engine passes each call through a pool of threads, which slows commits by a sixth.
+  set_default("GRPC_EXPERIMENTS",
+              "-event_engine_client,-event_engine_listener,-event_engine_callback_cq,"
+              "-event_engine_for_all_other_endpoints");
   std::error_code error;
   const auto libraries =
       std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path() /

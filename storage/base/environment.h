@@ -12,8 +12,8 @@ std::string FirstVariable(std::initializer_list<const char*> names);
 // host's distribution does not know it.
 std::string HostCaFile();
 
-// Tells the libraries of the portable build where the host's files and their own plugins are. To be
-// called before the program starts a thread.
+// Configures the libraries of the portable build, which do not know where the host's files and
+// their own plugins are. To be called before the program starts a thread.
 void SetLibraryVariables();
 
 }  // namespace skep
