@@ -35,7 +35,7 @@ uint64_t FilterHash(const google::protobuf::MessageLite& request) {
     google::protobuf::io::StringOutputStream stream(&bytes);
     google::protobuf::io::CodedOutputStream coded(&stream);
     coded.SetSerializationDeterministic(true);
-    request.SerializeToCodedStream(&coded);
+    (void)request.SerializeToCodedStream(&coded);
   }
   return Fnv(0xcbf29ce484222325, bytes);
 }

@@ -14,7 +14,7 @@ int64_t ClientNumber(std::string_view name) {
 void Call::ReplyWith(const google::protobuf::MessageLite& response,
                      const std::shared_ptr<const std::string>& shared) {
   const std::unique_ptr<google::protobuf::MessageLite> whole(response.New());
-  whole->ParseFromString(response.SerializeAsString() + *shared);
+  (void)whole->ParseFromString(response.SerializeAsString() + *shared);
   Reply(*whole);
 }
 

@@ -44,7 +44,7 @@ absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri)
   SKEP_ASSIGN_OR_RETURN(const HadoopConfig config,
                         ReadHadoopConfig(dir.empty() ? "/etc/hadoop/conf" : dir));
   Options options{.user = HadoopUserName(),
-                  .ca_file = FirstVariable({"SSL_CERT_FILE"}),
+                  .ca_file = HostCaFile(),
                   .data_port = FindDataPort(config)};
   options.kerberos =
       AsciiEqualsIgnoreCase(HadoopProperty(config, "hadoop.security.authentication"), "kerberos");

@@ -44,7 +44,7 @@ void ExpectDeclaredAlike(const Declaration& released, const Declaration* current
 
 std::string OneofName(const pb::FieldDescriptor* field) {
   return field != nullptr && field->containing_oneof() != nullptr
-             ? field->containing_oneof()->name()
+             ? std::string(field->containing_oneof()->name())
              : "";
 }
 

@@ -77,7 +77,7 @@ std::string AnswerOf(int64_t number,
   bytes.reserve(head_size + size + more.size());
   bytes.resize(head_size + size);
   std::copy(head, end, reinterpret_cast<uint8_t*>(bytes.data()));
-  message.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(bytes.data()) + head_size);
+  (void)message.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(bytes.data()) + head_size);
   bytes.append(more);
   return bytes;
 }

@@ -54,7 +54,7 @@ std::string TextOf(v1::RegisterTableRequest request) {
     google::protobuf::io::StringOutputStream to(&text);
     google::protobuf::io::CodedOutputStream coded(&to);
     coded.SetSerializationDeterministic(true);
-    request.SerializeToCodedStream(&coded);
+    (void)request.SerializeToCodedStream(&coded);
   }
   return text;
 }

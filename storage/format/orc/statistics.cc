@@ -72,7 +72,7 @@ ColumnStatistics FromProto(const proto::ColumnStatistics& from) {
     if (children.has_total_children()) to.all_children = children.total_children();
   }
   if (from.has_bytes_on_disk()) to.bytes_on_disk = from.bytes_on_disk();
-  from.SerializeToString(&to.raw);
+  (void)from.SerializeToString(&to.raw);
   return to;
 }
 

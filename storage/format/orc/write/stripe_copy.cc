@@ -199,7 +199,7 @@ absl::StatusOr<CopiedStripe> CopyStripeBytes(const Reader& source,
 std::vector<proto::ColumnStatistics> StatisticsOf(const Tail& source, size_t stripe) {
   std::vector<proto::ColumnStatistics> all;
   for (const ColumnStatistics& column : source.stripe_statistics.Of(stripe))
-    all.emplace_back().ParseFromString(column.raw);
+    (void)all.emplace_back().ParseFromString(column.raw);
   return all;
 }
 
