@@ -29,6 +29,7 @@ std::string HostCaFile() {
 void SetLibraryVariables() {
 #ifdef SKEP_PORTABLE
   const auto set_default = [](const char* name, const std::string& value) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread yet
     if (!value.empty()) ::setenv(name, value.c_str(), /*replace=*/0);
   };
   set_default("SSL_CERT_FILE", HostCaFile());

@@ -43,9 +43,8 @@ absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri)
   const std::string dir = FirstVariable({"HADOOP_CONF_DIR"});
   SKEP_ASSIGN_OR_RETURN(const HadoopConfig config,
                         ReadHadoopConfig(dir.empty() ? "/etc/hadoop/conf" : dir));
-  Options options{.user = HadoopUserName(),
-                  .ca_file = HostCaFile(),
-                  .data_port = FindDataPort(config)};
+  Options options{
+      .user = HadoopUserName(), .ca_file = HostCaFile(), .data_port = FindDataPort(config)};
   options.kerberos =
       AsciiEqualsIgnoreCase(HadoopProperty(config, "hadoop.security.authentication"), "kerberos");
   SKEP_ASSIGN_OR_RETURN(options.name_nodes, FindNameNodes(config, uri));

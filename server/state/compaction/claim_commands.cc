@@ -15,6 +15,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/row_order.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/known_properties.h"
 #include "storage/model/rebalance_mark.h"
 

@@ -9,6 +9,8 @@
 #include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/orc/tail.h"
+#include "storage/model/errors.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/for_each.h"
 #include "storage/table/record/input_fingerprint.h"
