@@ -31,6 +31,7 @@ class BareRoot:
         (self.path / "bin").symlink_to("usr/bin")
         for name in "ld-linux-x86-64", "libc", "libm", "libdl", "libpthread", "librt", "libresolv", "libutil", "libnss_files", "libnss_dns":
             shutil.copy(next(SYSROOT.glob(f"lib64/{name}.so.?")), self.path / "lib64")
+        shutil.copytree(SYSROOT / "usr/lib64/locale/C.utf8", self.path / "usr/lib/locale/C.utf8")
         shutil.copy(SYSROOT / "usr/bin/getconf", self.path / "bin")
         shutil.copy(SOURCE / "build/deps/busybox", self.path / "bin/sh")
         shutil.copytree("/usr/share/zoneinfo", self.path / "usr/share/zoneinfo", symlinks=True)

@@ -70,12 +70,18 @@ class Tarball(RootTest):
         query = "SELECT current_user(), from_utc_timestamp(TIMESTAMP '2024-07-01 00:00:00', 'Europe/Berlin')"
         self.assertEqual(self.ctl("sql", "-o", "hive", query), "ann\t2024-07-01 02:00:00\n")
 
-    def test_the_shell_knows_the_terminal(self):
+    def test_the_shell_knows_the_terminal_and_loses_no_character(self):
+        def typed(options):
+            command = shlex.join(map(str, self.root.command("skepctl", "sql", *options, TERM="xterm-256color", **self.options)))
+            return run(["timeout", "--signal=KILL", "10", "script", "-qc", command, os.devnull], input="SELECT upper('é');\nquit;\n").stdout
+
         self.start()
-        command = shlex.join(map(str, self.root.command("skepctl", "sql", TERM="xterm-256color", **self.options)))
-        shown = run(["timeout", "--signal=KILL", "10", "script", "-qc", command, os.devnull], input="SELECT 6 * 7;\nquit;\n").stdout
-        self.assertIn("42", shown)
+        self.assertIn("É", shown := typed([]))
         self.assertNotIn("dumb", shown)
+        shutil.rmtree(self.root.path / "usr/lib/locale")
+        self.assertIn("needs a UTF-8 locale", typed([]))
+        (self.root.home / "a.sql").write_text("SELECT upper('é')")
+        self.assertIn("É", typed(["-f", "a.sql"]))
 
     def test_tls(self):
         address = f"127.0.0.1:{free_port()}"
@@ -236,6 +242,7 @@ class WithoutDebian(RootTest):
             for file in (file for file in record["files"] if file.startswith("bin/") and file != "bin/sh"):
                 (self.root.path / file).symlink_to(f"/opt/base/{file}")
         (self.root.path / "bin/sh").symlink_to("bash")
+        shutil.copy(self.root.path / "opt/base/lib/libgcc_s.so.1", self.root.path / "lib64")
         (self.root.path / "opt/base/ssl/cacert.pem").unlink()
         (self.root.path / "opt/base/ssl/cacert.pem").symlink_to(f"/{CA_FILE}")
         succeed("git", "clone", "--no-hardlinks", SOURCE, self.root.home / "skep")

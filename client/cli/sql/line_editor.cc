@@ -1,6 +1,7 @@
 #include "client/cli/sql/line_editor.h"
 
 #include <histedit.h>
+#include <langinfo.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -49,12 +50,20 @@ bool HasPendingInput() {
 
 }  // namespace
 
-absl::Status LineEditor::LoadLibrary() { return edit_library.Load(); }
+absl::Status LineEditor::LoadLibrary() {
+  // libedit drops every character that the locale lacks, and statements are UTF-8.
+  for (const char* name : {"C.UTF-8", "en_US.UTF-8", ""}) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread uses the locale
+    if (std::setlocale(LC_CTYPE, name) != nullptr && std::string(nl_langinfo(CODESET)) == "UTF-8")
+      return edit_library.Load();
+  }
+  return absl::FailedPreconditionError(
+      "the prompt needs a UTF-8 locale; install C.UTF-8, name another in LC_ALL, or give the "
+      "statements with -f FILE");
+}
 
 LineEditor::LineEditor(std::string history_file, std::function<std::vector<std::string>()> words)
     : history_file_(std::move(history_file)), words_(std::move(words)), history_(history_init()) {
-  // libedit drops every character that the locale lacks, and statements are UTF-8.
-  std::setlocale(LC_CTYPE, "C.UTF-8");  // NOLINT(concurrency-mt-unsafe): no other thread uses it
   editor_ = el_init("skepctl", stdin, stderr, stderr);
   HistEvent event;
   run_history(history_, &event, H_SETSIZE, kHistoryEntries);
