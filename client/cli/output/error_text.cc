@@ -94,7 +94,10 @@ std::string ErrorText(std::string_view what,
     connection += endpoint.find(',') != std::string_view::npos
                       ? " If all daemons are standbys, their logs say why none takes over."
                       : " A standby does not answer; list all daemons, with commas.";
-    if (!endpoint.starts_with("unix:") && !absl::StrContains(message, "Connection refused")) {
+    // gRPC reports only the last address of a name, and its IPv4 address may have answered.
+    const bool refused = absl::StrContains(message, "Connection refused") &&
+                         (endpoint.starts_with('[') || !absl::StrContains(message, "ipv6:"));
+    if (!endpoint.starts_with("unix:") && !refused) {
       connection +=
           " If the server uses TLS, check --tls-ca, the host name in its certificate, and whether "
           "it requires --tls-cert.";
