@@ -42,11 +42,21 @@ install_packages() {  # install_packages LIST...
   apt_get install -y --no-install-recommends "${missing[@]}"
 }
 
+adjust_conda() {
+  local python
+  ln -sf libedit.so.0 "$deps/conda/lib/libedit.so.2"  # Debian's number for the same interface, which skepctl loads
+  # A wheel such as pyarrow would otherwise load the host's C++ library, which may be too old for Skep's module.
+  python="$(realpath "$deps/conda/bin/python3")"
+  [[ "$(patchelf --print-needed "$python")" != *libstdc++* ]] || return 0
+  patchelf --add-needed libstdc++.so.6 --output "$python.new" "$python"
+  mv "$python.new" "$python"
+}
+
 install_toolchain() {  # install_toolchain [tests]
   if [[ "$SKEP_TOOLCHAIN" == conda ]]; then
     "$root/deploy/portable/install.sh" conda build "$@"
-    ln -sf libedit.so.0 "$deps/conda/lib/libedit.so.2"  # Debian's number for the same interface, which skepctl loads
     hash -r
+    adjust_conda
   else
     install_packages "$root/deploy/packages.txt" ${1:+"$root/deploy/test-packages.txt"}
   fi

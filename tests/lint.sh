@@ -74,6 +74,7 @@ if ((${#shell[@]})); then
   shellcheck --external-sources --source-path=SCRIPTDIR "${shell[@]}" || failed=1
 fi
 if ((${#java[@]})); then
+  [[ "$SKEP_TOOLCHAIN" == debian ]] || export CONDA_PREFIX="$root/build/deps/conda" JAVA_HOME="$root/build/deps/conda"
   checkstyle -c tests/checkstyle.xml "${java[@]}" || failed=1
 fi
 if ((${#python[@]})); then

@@ -26,7 +26,7 @@ skep_link_hot_first(skep_python)
 # The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
 # supply Arrow to both. The package has its own copies under other names, of DuckDB too.
 find_program(SKEP_PATCHELF patchelf HINTS "${tools}/bin" REQUIRED)
-set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN" --replace-needed libduckdb.so libskep_duckdb.so)
+set(patch "${SKEP_PATCHELF}" --set-rpath "$ORIGIN${SKEP_TOOLCHAIN_RPATH}" --replace-needed libduckdb.so libskep_duckdb.so)
 add_custom_command(OUTPUT "${package}/libskep_duckdb.so"
   COMMAND "${SKEP_PATCHELF}" --set-soname libskep_duckdb.so --output "${package}/libskep_duckdb.so"
           "${SKEP_DUCKDB_DIR}/libduckdb.so"

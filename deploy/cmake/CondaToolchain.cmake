@@ -4,6 +4,7 @@ set(CMAKE_CXX_COMPILER "${SKEP_CONDA_PREFIX}/bin/clang++" CACHE FILEPATH "The C+
 list(APPEND CMAKE_PREFIX_PATH "${SKEP_CONDA_PREFIX}")
 set(CMAKE_IGNORE_PREFIX_PATH / /usr /usr/local)
 set(ENV{PKG_CONFIG_LIBDIR} "${SKEP_CONDA_PREFIX}/lib/pkgconfig:${SKEP_CONDA_PREFIX}/share/pkgconfig")
+set(SKEP_TOOLCHAIN_RPATH ":${SKEP_CONDA_PREFIX}/lib:${SKEP_CONDA_PREFIX}/lib/mariadb")  # is appended to a search path
 set(CMAKE_INSTALL_LIBDIR lib CACHE PATH "Libraries")
 set(SKEP_ARROW_WHEEL "${SKEP_CONDA_PREFIX}/opt/pyarrow" CACHE PATH "Unpacked pyarrow wheel")
 set(CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH OFF)

@@ -3,10 +3,9 @@
 find_package(Threads REQUIRED)
 find_package(absl CONFIG REQUIRED)
 if(SKEP_CONDA_PREFIX)  # CMake's own module does not know what a recent version depends on
-  find_package(Protobuf CONFIG REQUIRED)
-else()
-  find_package(Protobuf REQUIRED)
+  set(SKEP_PROTOBUF_MODE CONFIG)
 endif()
+find_package(Protobuf ${SKEP_PROTOBUF_MODE} REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(SQLite3 REQUIRED)

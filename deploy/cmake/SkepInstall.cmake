@@ -6,7 +6,7 @@ set(SKEP_PRIVATE_LIBDIR "${CMAKE_INSTALL_LIBDIR}/skep")
 # ---- programs ----
 install(TARGETS skepd RUNTIME DESTINATION "${CMAKE_INSTALL_SBINDIR}" COMPONENT daemon)
 install(TARGETS skepctl RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT tools)
-set_target_properties(skepd skepctl PROPERTIES INSTALL_RPATH "$ORIGIN/../${SKEP_PRIVATE_LIBDIR}")
+set_target_properties(skepd skepctl PROPERTIES INSTALL_RPATH "$ORIGIN/../${SKEP_PRIVATE_LIBDIR}${SKEP_TOOLCHAIN_RPATH}")
 
 # ---- manual pages and completions ----
 set(reference "${CMAKE_BINARY_DIR}/deploy")
