@@ -146,10 +146,13 @@ class Stops(SlowStorageTest):
 class Cleaning(SlowStorageTest):
     def run_while_cleaned(self, script: str) -> str:
         """Compacts the table {busy} while the script waits for the table {slow}."""
-        slow, busy, target = self.table_with(1), self.table_with(2, 3), self.create("k int")
+        slow, busy = self.new_name(), self.table_with(2, 3)
+        self.ctl("sql", f"CREATE TABLE {slow} (k int) PARTITIONED BY (p int); INSERT INTO {slow} VALUES (1, 1)")
+        target = self.create("k int")
         self.ctl("sql", f"CREATE VIEW {slow}_view AS SELECT k FROM {slow} UNION ALL SELECT k FROM {busy}")
         wait_for(lambda: any(f"/{target[2:]}/&" in line + "&" for line in self.server.log), "the sweeper")
-        arrived, released = self.stall(f"prefix=.*/{slow[2:]}/delta")
+        # A statement lists this before it pins the next table, and the partitions only afterwards.
+        arrived, released = self.stall(f"prefix=[^&]*/{slow[2:]}/(&|$)")
         command = [SKEPCTL, "sql", "-q", "-o", "hive", script.format(slow=slow, busy=busy, target=target)]
         with subprocess.Popen(command, env=self.env, stdout=subprocess.PIPE, encoding="utf-8") as statement:
             self.assertTrue(arrived.wait(60))
@@ -158,6 +161,7 @@ class Cleaning(SlowStorageTest):
                 self.assertIn("transaction", self.ctl("explain", "cleaner", busy))
             else:
                 self.compact(busy, "major")
+            self.assertIsNone(statement.poll())
             released.set()
             rows = statement.communicate()[0]
         self.assertEqual(statement.returncode, 0)
