@@ -31,10 +31,7 @@ class Hostile : public ::testing::Test {
     root_ = FixtureRoot();
   }
   // A writable copy of a fixture.
-  void Copy(const std::string& name) {
-    std::filesystem::copy(
-        root_ + "/" + name, table_.path(), std::filesystem::copy_options::recursive);
-  }
+  void Copy(const std::string& name) { testing::CopyFixture(root_ + "/" + name, table_.path()); }
   void Write(const std::string& name, const std::string& bytes) {
     std::ofstream(table_ / name, std::ios::binary | std::ios::trunc) << bytes;
   }

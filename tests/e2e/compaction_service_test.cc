@@ -44,7 +44,7 @@ class CompactionServiceTest : public ::testing::Test {
     daemon_ =
         std::make_unique<DaemonProcess>(DaemonOptions{.directory = dir_->path(), .args = args});
     table_ = daemon_->warehouse() + "/t";
-    ASSERT_EQ(RunProgram("/bin/cp", {"-R", "--no-preserve=mode", source_, table_}).exit_code, 0);
+    testing::CopyFixture(source_, table_);
     ASSERT_TRUE(daemon_->Start()) << daemon_->Log();
     Ctl({"register", "table", "d.t", table_});
     rows_ = Read();

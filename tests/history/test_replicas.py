@@ -123,7 +123,7 @@ class Following(ReplicaCase):
             if re.search("cleaned|_bucketed", name) or text.split(":")[3] or not (fixture / "table").is_dir():
                 continue
             names.append(name)
-            place = shutil.copytree(fixture / "table", self.directory(name))
+            place = self.writable_copy(fixture / "table", self.directory(name))
             self.ctl("register", "table", f"{self.database}.{name}", place, "--ddl", fixture / "ddl.sql",
                      "--write-ids", text, "--txns", "all")
         self.assert_mirrored(*names)

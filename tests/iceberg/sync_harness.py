@@ -72,7 +72,7 @@ class SyncTest(DaemonTest):
             table, case = self.new_name(), ddl.parent
             if not (case / "table").is_dir():
                 continue
-            directory = shutil.copytree(case / "table", self.home / "warehouse" / table)
+            directory = self.writable_copy(case / "table", self.home / "warehouse" / table)
             ids = (case / "writeids.txt").read_text().split()
             lists = [f"--write-ids={table}:{text.split(':', 1)[1]}" for text in ids if text.count(":") == 4][:1]
             registered = self.try_ctl("register", "table", table, directory, "--ddl", ddl, "--txns=all", *lists)

@@ -1,7 +1,6 @@
 """EngineService, with pyarrow as the engine. tests/spark has a real one."""
 
 import base64
-import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -100,7 +99,7 @@ class Scans(EngineTest):
 
     def test_deletes_in_the_wrong_buckets_file(self):
         case, table = self.fixture("hive-written/3.1.3/i-load-data/3-minor"), self.new_name()
-        directory = shutil.copytree(case / "table", self.home / "warehouse" / table)
+        directory = self.writable_copy(case / "table", self.home / "warehouse" / table)
         self.ctl("register", "table", table, directory, "--ddl", case / "ddl.sql")
         self.refuses("is of bucket 1, in a file of bucket 0", "PlanScan", **self.begin(table), partitions=[""])
 

@@ -174,8 +174,7 @@ class DamageTest(FilesCase):
 
     def test_a_registered_table_is_recorded_as_it_is_found(self):
         source = self.fixture("hive-written/4.1.0/h-converted-unbucketed/1-converted")
-        shutil.copytree(source / "table", self.path("a"), copy_function=shutil.copyfile)
-        self.path("a").chmod(0o755)
+        self.writable_copy(source / "table", self.path("a"))
         self.ctl("register", "table", f"{self.database}.a", self.path("a"), "--ddl", source / "ddl.sql")
         (self.path("a") / "000000_0").unlink()
         self.fails("000000_0 is missing", "read", f"{self.database}.a")

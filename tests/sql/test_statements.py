@@ -2,7 +2,6 @@
 
 import json
 import random
-import shutil
 
 from harness import ALL_TYPES, ALL_VALUES, KINDS, wait_for
 from sql_harness import SqlTest
@@ -127,7 +126,7 @@ class StorageTest(SqlTest):
             fixture = self.fixture("hive-written/4.1.0") / case
             with self.subTest(case):
                 name = f"{self.database}.{case.replace('-', '_').replace('/', '_')}"
-                location = shutil.copytree(fixture / "table", self.home / "warehouse" / case)
+                location = self.writable_copy(fixture / "table", self.home / "warehouse" / case)
                 self.ctl("register", "table", name, location, "--ddl", fixture / "ddl.sql", "--txns", "all")
                 rows = self.read(name)
                 column = list(rows[0])[0 if case == "b-part-types" else 1]

@@ -165,3 +165,10 @@ class DaemonTest(unittest.TestCase):
         if not (FIXTURES / "hive-written").is_dir():
             skip("no fixtures")
         return FIXTURES / name
+
+    @staticmethod
+    def writable_copy(source, target, **options):
+        shutil.copytree(source, target, **options)
+        for path in [target, *target.rglob("*")]:
+            path.chmod(path.stat().st_mode | 0o200)
+        return target

@@ -15,10 +15,7 @@ HIVE_BUCKETS = json.loads((Path(__file__).parent / "hive_buckets.json").read_tex
 class Kinds(DaemonTest):
     def copy(self, source):
         target = self.home / "warehouse" / f"copy{next(self.names)}"
-        shutil.copytree(source, target, copy_function=shutil.copyfile, ignore=shutil.ignore_patterns(".skep-*"))
-        for path in [target, *target.rglob("*")]:
-            path.chmod(0o755)
-        return target
+        return self.writable_copy(source, target, ignore=shutil.ignore_patterns(".skep-*"))
 
     def register(self, directory, ddl, *options):
         table = self.new_name()

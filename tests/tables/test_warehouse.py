@@ -126,8 +126,8 @@ class Warehouse(DaemonTest):
 
     def test_upgrade_check(self):
         warehouse = self.home / "hive2"
-        old = shutil.copytree(self.fixture("acid/legacy-v1-table"), warehouse / "geo.db/people")
-        shutil.copytree(self.fixture("acid/three-inserts"), warehouse / "inserts")
+        old = self.writable_copy(self.fixture("acid/legacy-v1-table"), warehouse / "geo.db/people")
+        self.writable_copy(self.fixture("acid/three-inserts"), warehouse / "inserts")
         done = self.try_ctl("upgrade-check", warehouse)
         self.assertEqual(done.returncode, 8, done.stderr)
         self.assertEqual([line for line in done.stdout.splitlines() if not line.startswith("--")],

@@ -25,4 +25,18 @@ inline std::string Fixture(const std::string& relative) { return FixtureRoot() +
 
 inline bool HasFixtures() { return std::filesystem::is_directory(Fixture("hive-written")); }
 
+// The copy is writable even if the fixtures are not.
+inline void CopyFixture(const std::filesystem::path& from, const std::filesystem::path& to) {
+  std::filesystem::create_directories(to);
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(from)) {
+    const auto copy = to / entry.path().lexically_relative(from);
+    if (entry.is_directory()) {
+      std::filesystem::create_directory(copy);
+    } else {
+      std::filesystem::copy_file(entry, copy);
+      permissions(copy, std::filesystem::perms::owner_write, std::filesystem::perm_options::add);
+    }
+  }
+}
+
 }  // namespace skep::testing

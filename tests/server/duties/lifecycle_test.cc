@@ -135,9 +135,7 @@ TEST(Lifecycle, TakesOverARealTableCompactsAndCleansIt) {
   SKEP_REQUIRE_FIXTURES();
   DutyWorld world;
   const std::string dir = world.Warehouse() + "/sales.db/nation";
-  std::filesystem::create_directories(dir);
-  std::filesystem::copy(
-      testing::Fixture("acid/nation-25k-deletes"), dir, std::filesystem::copy_options::recursive);
+  testing::CopyFixture(testing::Fixture("acid/nation-25k-deletes"), dir);
   SKEP_ASSERT_OK_AND_ASSIGN(const RegisterScanResult found,
                             ScanForRegister(world.fs, {NameOf("nation"), dir, {}, "", ""}));
   ASSERT_THAT(world.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {

@@ -112,9 +112,7 @@ TEST_F(WorkerTest, RefusesHive2sLayoutAndChangesNothing) {
   command.schema.partition_columns = *ParseColumns("continent string, country string");
   command.partitions = {"continent=Asia/country=India"};
   command.highest_write_id = WriteId(10);
-  std::filesystem::copy(testing::Fixture("acid/legacy-v1-table"),
-                        command.location,
-                        std::filesystem::copy_options::recursive);
+  testing::CopyFixture(testing::Fixture("acid/legacy-v1-table"), command.location);
   ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
     return s.catalog().Register(command, now, unit);
   }),

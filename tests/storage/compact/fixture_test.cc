@@ -33,8 +33,7 @@ class FixtureTest : public ::testing::Test {
   void SetUp() override { SKEP_REQUIRE_FIXTURES(); }
 
   std::string Copy(const std::string& relative) {
-    std::filesystem::copy(
-        testing::Fixture(relative), root_ / "t", std::filesystem::copy_options::recursive);
+    testing::CopyFixture(testing::Fixture(relative), root_ / "t");
     return root_ / "t";
   }
 
