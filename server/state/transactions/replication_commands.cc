@@ -36,6 +36,14 @@ absl::Status CheckConsecutive(const std::vector<std::pair<TxnId, WriteId>>& sour
   return absl::OkStatus();
 }
 
+// Skips write ids whose files come from the source, and so without a commit that lists them.
+void TakeSourceWriteIds(State::Impl& s, TableId table, WriteId last, Unit& unit) {
+  const WriteId next = s.registry.Find(table)->next_write_id;
+  if (last < next) return;
+  s.files.AddUnrecorded({table, "", next == WriteId(1) ? WriteId(0) : next, last}, unit);
+  s.SkipWriteIds(table, last, unit);
+}
+
 }  // namespace
 
 absl::StatusOr<OpenedTxns> State::Impl::OpenReplicatedTxns(const SourceTxns& sources,
@@ -82,7 +90,6 @@ void State::Impl::SkipWriteIds(TableId table, WriteId last, Unit& unit) {
   WriteId& next = registry.Change(table)->next_write_id;
   if (last < next) return;
   write_ids.Skip(table, next, unit);
-  files.AddUnrecorded({table, "", next == WriteId(1) ? WriteId(0) : next, last}, unit);
   unit.events().Add(TakenOverEvent{EventTableOf(table), next, last});
   next = last.Next();
   row_changes.RowsChanged(table, unit.seq());  // whatever was written there, it may be that
@@ -128,7 +135,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
                     "replicated table",
                     table.next_write_id.value()));
   }
-  s.SkipWriteIds(table.id, WriteId(wanted.front().second.value() - 1), unit);
+  TakeSourceWriteIds(s, table.id, WriteId(wanted.front().second.value() - 1), unit);
   for (const auto& [txn, write_id] : wanted) s.GiveWriteId(*s.txns.Find(txn), table.id, unit);
   return answer;
 }
@@ -149,7 +156,7 @@ absl::StatusOr<AdoptedWriteIds> State::Adopt(const AdoptWriteIds& command, Now n
     return AdoptedWriteIds{false, found->next_write_id, {}};
   }
   s.ReleaseInheritedIds(table, unit);
-  s.SkipWriteIds(table, command.highest, unit);
+  TakeSourceWriteIds(s, table, command.highest, unit);
   s.write_ids.AbortSkipped(table, command.aborted, unit);
   s.RestartHistory(table, now, unit);
   s.changes.Record(table, "", unit.seq());

@@ -122,6 +122,12 @@ TEST_F(DirectoryDeskTest, AcceptsNoFilesWhileACompactionRuns) {
   world_.Abort(compactor);
   SKEP_ASSERT_OK_AND_ASSIGN(const AuditReport accepted, audit(AuditMode::kAccept));
   EXPECT_EQ(accepted.problem_count, 1);
+
+  // The acceptance has used up write id 3, which has no files.
+  std::filesystem::copy(world_.Dir("t") + "/delta_0000002_0000002_0000",
+                        world_.Dir("t") + "/delta_0000003_0000003_0000");
+  SKEP_ASSERT_OK_AND_ASSIGN(const AuditReport later, audit(AuditMode::kVerify));
+  EXPECT_EQ(later.problem_count, 1);
 }
 
 TEST_F(DirectoryDeskTest, CallsForeignWhatLiesBesideABaseAndIsNotOfTheLayout) {
