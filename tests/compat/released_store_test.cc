@@ -123,7 +123,8 @@ class ReleasedStore : public ::testing::TestWithParam<std::tuple<std::string, st
       std::istringstream lines(read.out);
       for (std::string line; std::getline(lines, line);) {
         const json row = json::parse(line);
-        rows.emplace_back(row.begin(), row.end());
+        rows.emplace_back();
+        for (const json& value : row) rows.back().push_back(value);
       }
       std::sort(rows.begin(), rows.end());
       EXPECT_EQ(json(rows), table.value()) << table.key();
