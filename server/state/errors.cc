@@ -52,6 +52,12 @@ absl::Status TxnMayNot(TxnId txn, std::string_view operation, std::string_view w
                    {{"txnId", txn.ToString()}, {"operation", std::string(operation)}});
 }
 
+absl::Status CompactionMayNot(CompactionId id, std::string_view operation, std::string_view why) {
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   fmt::format("cannot {} compaction {}: {}", operation, id.value(), why),
+                   {{"compactionId", id.ToString()}, {"operation", std::string(operation)}});
+}
+
 absl::Status TableMayNot(const TableName& table, std::string_view operation, std::string_view why) {
   return MakeError(ErrorReason::kOperationNotAllowed,
                    fmt::format("cannot {} {}: {}", operation, table.ToString(), why),

@@ -24,6 +24,7 @@ absl::Status TxnAlreadyCommitted(TxnId txn);
 // The transaction or its snapshot belongs to a unit that is not durable yet.
 absl::Status NotPublishedYet(TxnId txn);
 absl::Status TxnMayNot(TxnId txn, std::string_view operation, std::string_view why);
+absl::Status CompactionMayNot(CompactionId id, std::string_view operation, std::string_view why);
 absl::Status TableMayNot(const TableName& table, std::string_view operation, std::string_view why);
 absl::Status NoSuchTable(const TableName& table, std::string_view why = "");
 absl::Status SnapshotTooOld(TxnId txn, const TableName& table, std::string_view why);

@@ -72,12 +72,6 @@ absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properti
 
 }  // namespace
 
-absl::Status CompactionMayNot(CompactionId id, std::string_view operation, std::string_view why) {
-  return MakeError(ErrorReason::kOperationNotAllowed,
-                   fmt::format("cannot {} compaction {}: {}", operation, id.value(), why),
-                   {{"compactionId", id.ToString()}, {"operation", std::string(operation)}});
-}
-
 absl::Status CheckCompactionRequest(const State::Impl& s,
                                     const TableRow& table,
                                     const std::string& partition,

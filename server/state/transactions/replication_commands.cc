@@ -88,7 +88,6 @@ void State::Impl::ReleaseInheritedIds(TableId id, Unit& unit) {
 
 void State::Impl::SkipWriteIds(TableId table, WriteId last, Unit& unit) {
   WriteId& next = registry.Change(table)->next_write_id;
-  if (last < next) return;
   write_ids.Skip(table, next, unit);
   unit.events().Add(TakenOverEvent{EventTableOf(table), next, last});
   next = last.Next();
