@@ -47,7 +47,7 @@ struct HttpResponse {
 class HttpClient {
  public:
   // `ca_file` holds the trusted certificates; empty for the system's.
-  explicit HttpClient(std::string ca_file);
+  explicit HttpClient(std::string ca_file = "");
   ~HttpClient();
 
   HttpResponse Send(const HttpRequest& request);

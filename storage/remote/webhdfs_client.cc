@@ -43,8 +43,7 @@ absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri)
   const std::string dir = FirstVariable({"HADOOP_CONF_DIR"});
   SKEP_ASSIGN_OR_RETURN(const HadoopConfig config,
                         ReadHadoopConfig(dir.empty() ? "/etc/hadoop/conf" : dir));
-  Options options{
-      .user = HadoopUserName(), .ca_file = HostCaFile(), .data_port = FindDataPort(config)};
+  Options options{.user = HadoopUserName(), .data_port = FindDataPort(config)};
   options.kerberos =
       AsciiEqualsIgnoreCase(HadoopProperty(config, "hadoop.security.authentication"), "kerberos");
   SKEP_ASSIGN_OR_RETURN(options.name_nodes, FindNameNodes(config, uri));
@@ -55,10 +54,7 @@ absl::StatusOr<WebHdfsClient::Options> WebHdfsClient::OptionsFor(const Uri& uri)
 }
 
 WebHdfsClient::WebHdfsClient(Options options)
-    : options_(std::move(options)),
-      http_(options_.ca_file),
-      state_http_(options_.ca_file),
-      failed_data_nodes_(clock_, options_.data_port) {}
+    : options_(std::move(options)), failed_data_nodes_(clock_, options_.data_port) {}
 
 absl::StatusOr<std::string> WebHdfsClient::Call(const WebHdfsRequest& request) {
   Attempt attempt = TryUntilDone(request);

@@ -37,7 +37,6 @@ class WebHdfsClient {
     std::string user;
     bool kerberos = false;
     int64_t max_attempts = 1;
-    std::string ca_file;
     std::string data_port;  // of the DataNodes
   };
 
