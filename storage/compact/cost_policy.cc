@@ -91,6 +91,8 @@ CostDecision DecideWhileBusy(const ObjectFacts& facts,
     decision.type = CompactionType::kMinor;
     decision.reason =
         fmt::format("{}, more than {}; the newest {} are merged", count, limit, newest.directories);
+    if (wants_major)
+      decision.reason += ", because its base is newer than compactor.rewrite_interval";
     decision.after_write_id = newest.after_write_id;
   } else if (wants_major) {
     decision.reason = count + ", but its base is newer than compactor.rewrite_interval";

@@ -33,6 +33,9 @@ TEST(DecideByCost, RewritesABusyBaseOncePerInterval) {
   const CostDecision early = DecideFor({1001}, {.base_age = kAge});
   EXPECT_EQ(early.type, std::nullopt);
   EXPECT_EQ(early.recheck_in, std::chrono::minutes(40));
+  const CostDecision minor = DecideFor(std::vector<int64_t>(9, 200), {.base_age = kAge});
+  EXPECT_EQ(minor.type, CompactionType::kMinor);
+  EXPECT_TRUE(minor.reason.ends_with("compactor.rewrite_interval")) << minor.reason;
   const CostFacts on_s3{.base_age = kAge, .naming = OutputNaming::kTrino};
   EXPECT_EQ(DecideFor(std::vector<int64_t>(100, 1), on_s3).type, std::nullopt);
   EXPECT_EQ(DecideFor(std::vector<int64_t>(101, 1), on_s3).type, CompactionType::kMajor);
