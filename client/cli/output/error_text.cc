@@ -39,6 +39,7 @@ std::string_view Remedy(const absl::Status& status) {
       if (IsChecksumMismatch(status)) return "Nothing was changed.";  // its message has the advice
       return "Nothing was changed. Restore the file from a backup or a replica.";
     case ErrorReason::kMalformedDirectory:
+      if (absl::StrContains(status.message(), "`skepctl ")) return "Nothing was changed.";
       return "Nothing was changed. Restore missing files from a backup, or move foreign ones out.";
     case ErrorReason::kInternal:
       return "This is a bug in Skep. Please report it with this line.";
