@@ -141,9 +141,7 @@ class BesideHive(MetastoreTest):
             columns = [hive.FieldSchema(*found) for found in re.findall(r"\n +`(\w+)` (\w+)", ddl)]
             buckets: dict[str, Any] = {"numBuckets": 4, "bucketCols": [columns[0].name]} if "4 BUCKETS" in ddl else {}
             directory = self.define(name, properties=MANUAL, cols=columns, **buckets)
-            shutil.copytree(source / "table", directory, dirs_exist_ok=True, copy_function=shutil.copyfile)
-            for path in (directory, *directory.iterdir()):
-                path.chmod(0o755)
+            self.writable_copy(source / "table", directory, dirs_exist_ok=True)
             before = write_ids_in(source)
             *_, high, _, _, aborted = before.split(":")
             for write_id in range(1, int(high) + 1):
