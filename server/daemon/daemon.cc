@@ -116,11 +116,13 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   duties::TableChecker::Options checks;
   watermarks_ = std::make_unique<duties::Watermarks>(
       duties::Watermarks::Options{
-          settings_.warehouse.roots, facts_.store_id, checks.many_partitions},
+          .roots = settings_.warehouse.roots,
+          .store_id = facts_.store_id,
+          .many_partitions = checks.many_partitions,
+          .is_restored = !backend_.UnreviewedRestore().empty()},
       ExecutorFor("marks"),
       fs_);
-  if (backend_.UnreviewedRestore().empty())
-    checks.is_current = std::bind_front(&duties::Watermarks::Agrees, watermarks_.get());
+  checks.watermarks = watermarks_.get();
   server_->core().OnEvents([this](const auto& events) {
     activity_.Record(events);
     watermarks_->Note(server_->core().state(), events);
@@ -130,7 +132,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   const int threads =
       server_->core().state().files().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
   checker_ = std::make_unique<duties::TableChecker>(
-      std::move(checks), *port_, ExecutorFor("checker", threads), fs_);
+      checks, *port_, ExecutorFor("checker", threads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this)));
   return kExitOk;
@@ -344,6 +346,7 @@ void Daemon::StartDuties() {
   options.worker = WorkerOptionsOf(settings_, hooks_);
   if (const auto failover = backend_.Failover()) options.worker.name = failover->name;
   options.workers = static_cast<int>(settings_.compactor.workers);
+  if (options.sweeper) options.sweeper->watermarks = watermarks_.get();
   if (options.cleaner && hooks_.before_removal) {
     options.cleaner->before_removal = [this](const auto&) { hooks_.before_removal(); };
   }

@@ -38,24 +38,32 @@ struct Needs {
   const state::State& state;
   std::vector<CheckNeed> all = {};
 
-  void Add(const v1::TableName& given, bool by_partition = false) {
+  void Add(const v1::TableName& given, CheckNeed need = {}) {
     const absl::StatusOr<TableName> name = wire::FromProto(given, "table");
     const TableRow* const table = name.ok() ? state.catalog().FindTable(*name) : nullptr;
     if (table == nullptr) return;
-    all.push_back({table->id});
-    if (by_partition) all.back().partitions.emplace();
+    need.table = table->id;
+    all.push_back(std::move(need));
+  }
+  void AddRead(const v1::TableName& given, bool by_partition) {
+    Add(given, by_partition ? CheckNeed{.partitions = std::vector<std::string>()} : CheckNeed());
   }
 
   template <class Request>
   void Of(const Request& request) {
     Add(request.table());
   }
+  void Of(const v1::AcceptFilesRequest& request) { Add(request.table(), {.until_end = true}); }
+  void Of(const v1::CheckFilesRequest& request) { Add(request.table(), {.until_end = true}); }
+  void Of(const v1::EnqueueCompactionRequest& request) {
+    Add(request.table(), {.until_end = true});
+  }
   void Of(const v1::BeginTransactionRequest& request) {
     for (const auto& table : request.write_tables()) Add(table);
-    for (const auto& table : request.read_tables()) Add(table, request.checks_files());
+    for (const auto& table : request.read_tables()) AddRead(table, request.checks_files());
   }
   void Of(const v1::GetValidWriteIdsRequest& request) {
-    for (const auto& table : request.tables()) Add(table, request.checks_files());
+    for (const auto& table : request.tables()) AddRead(table, request.checks_files());
   }
   void Of(const v1::GetFilesRequest& request) {
     const auto& names = request.partitions();
@@ -64,7 +72,7 @@ struct Needs {
   }
   void Of(const v1::CommitTransactionRequest& request) {
     for (const v1::TableAlteration& alteration : request.alterations()) {
-      if (alteration.purge()) Add(alteration.table());
+      if (alteration.purge()) Add(alteration.table(), {.until_end = true});
     }
   }
 };

@@ -16,6 +16,9 @@ enum class CheckProgress {
   kPending,
   // Only partitions that the store knows are left, and each may be read once it has been checked.
   kPartial,
+  // It may be read and written, because its watermark agrees with the store. Whatever moves,
+  // replaces or removes files still waits.
+  kProvisional,
   kFailed,  // the directories could not be listed
 };
 
@@ -26,6 +29,9 @@ absl::Status NotChecked(TableId table,
                         const TableName& name,
                         CheckProgress progress,
                         const absl::Status& cause = absl::OkStatus());
+
+// What `suspension` means for a reader or writer.
+absl::Status IgnoreProvisional(const absl::Status& suspension);
 
 // Both are unset for any other status.
 std::optional<CheckProgress> ProgressOf(const absl::Status& status);

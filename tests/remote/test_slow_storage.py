@@ -82,20 +82,45 @@ class Queries(SlowStorageTest):
 
 
 class LargeTable(SlowStorageTest):
-    def test_the_first_write_waits_for_the_check_unless_the_store_is_known_to_be_current(self) -> None:
-        table = "default.large"
-        location = f"{self.warehouse.root}/default.db/large"
+    def create_and_kill(self, name: str) -> tuple[str, str]:
+        table, location = f"default.{name}", f"{self.warehouse.root}/default.db/{name}"
         self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
         self.ctl("drop", "table", table, "--yes")
         with self.server.lock:
             self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
         self.ctl("register", "table", table, location, "--timeout", "2m")
-        self.kill_at_watermark(1)
+        self.kill_at_watermark(location, 1)
+        return table, location
+
+    def test_a_foreign_delta_survives_an_aborted_write_with_its_id(self) -> None:
+        self.ctl("sql", "CREATE TABLE other (k int); INSERT INTO other VALUES (1); INSERT INTO other VALUES (20)")
+        table, location = self.create_and_kill("shared")
+        with self.server.lock:
+            self.server.objects.update({key.replace("/other/", "/shared/p=5/"): (data, written - 60)
+                                        for key, (data, written) in self.server.objects.items() if "/other/delta_0000002" in key})
+        _, released = self.stall_all("prefix=.*/shared/p=999/(&|$)")
+        self.start_daemon()
+        self.fails("ALREADY_EXISTS", "sql", f"INSERT INTO {table} VALUES (8, '5')")
+        self.ctl("sql", f"INSERT INTO {table} VALUES (100, '0')")
+        times_out(self.try_ctl, "has not been checked", "compact", f"{table}/p=0", "--type", "major")
+        self.daemon.stop(signal.SIGKILL)
+        released.set()
+        self.start_daemon()
+        self.fails("before this server issued write id 2", "compact", f"{table}/p=5", "--type", "major", "--timeout", "2m")
+
+        self.ctl("drop", "table", table, "--yes")
+        self.ctl("register", "table", table, location, "--write-ids", f"{table}:3:::", "--timeout", "2m")
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '5')"), "127\n")
+        wait_for(lambda: not any("-unchecked" in key for key in list(self.server.objects)), "the stamps to go")
+        self.ctl("drop", "table", table, "--yes")
+
+    def test_the_first_write_waits_for_the_check_unless_the_store_is_known_to_be_current(self) -> None:
+        table, location = self.create_and_kill("large")
         shutil.copytree(self.home / "store", self.home / "older")
         _, released = self.stall_all("prefix=.*/p=999/(&|$)")
         self.start_daemon()
         self.ctl("sql", f"INSERT INTO {table} VALUES (8, '998')")
-        self.kill_at_watermark(2)
+        self.kill_at_watermark(location, 2)
 
         shutil.rmtree(self.home / "store")
         (self.home / "older").rename(self.home / "store")
@@ -116,8 +141,9 @@ class LargeTable(SlowStorageTest):
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p = '0'"), "16\n")
         self.server.faults.pop()  # only the sweeper may have met it
 
-    def kill_at_watermark(self, write_id: int) -> None:
-        wait_for(lambda: any(b"\nwrite id %d\n" % write_id in data for data, _ in list(self.server.objects.values())), "the watermark")
+    def kill_at_watermark(self, location: str, write_id: int) -> None:
+        start = f"{location}\nwrite id {write_id}\n".encode()
+        wait_for(lambda: any(data.startswith(start) for data, _ in list(self.server.objects.values())), "the watermark")
         self.daemon.stop(signal.SIGKILL)
 
 

@@ -171,7 +171,7 @@ void Sweeper::Judge(bool in_service) {
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
-  suspension = JudgeSurvey(fs_, target, survey, facts);
+  suspension = JudgeSurvey(fs_, target, survey, facts, options_.watermarks);
   if (survey.ok() && links_) {
     // Such a link also makes the table seem ahead of the store.
     absl::Status linked = CheckLinks(*links_, target, *survey);

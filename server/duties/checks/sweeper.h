@@ -35,6 +35,7 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
+    Watermarks* watermarks = nullptr;
   };
 
   // The references must outlive the sweeper.

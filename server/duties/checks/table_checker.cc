@@ -54,6 +54,7 @@ absl::Status TableChecker::Verdict(const state::State& state, const CheckNeed& n
   const TableRow* const table = state.catalog().FindTable(need.table);
   if (entry == tables_.end() || table == nullptr) return absl::OkStatus();
   absl::Status suspension = state.files().CheckNotSuspended(need.table);
+  if (!need.until_end) suspension = state::IgnoreProvisional(suspension);
   if (!need.partitions || state::ProgressOf(suspension) != CheckProgress::kPartial)
     return suspension;
   const auto has_passed = [&](const std::string& partition) {
@@ -76,10 +77,13 @@ void TableChecker::Begin(const state::State& state, TableId table) {
                   target = TargetOf(state, table),
                   row = *state.catalog().FindTable(table),
                   highest_txn = entry->second.highest_txn] {
-    if (!is_large || !options_.is_current || !options_.is_current(row, highest_txn))
-      return Descend(target, 0, {""});
-    InLoop(row.id,
-           [then = Concluding(row.id)](state::State& now) mutable { then(now, absl::OkStatus()); });
+    if (is_large && options_.watermarks != nullptr &&
+        options_.watermarks->Admit(row, highest_txn)) {
+      InLoop(target.id, [this, target](state::State& now) {
+        Report(now, target.id, NotChecked(target.id, target.name, CheckProgress::kProvisional));
+      });
+    }
+    Descend(target, 0, {""});
   });
 }
 
@@ -161,7 +165,8 @@ void TableChecker::CheckLeaves(const state::State& state,
         [this, target, known = std::move(known)](state::State& now,
                                                  const absl::Status& verdict) mutable {
           if (!verdict.ok()) return Concluding(target.id)(now, verdict);
-          Report(now, target.id, NotChecked(target.id, target.name, CheckProgress::kPartial));
+          if (ProgressIn(now, target.id) != CheckProgress::kProvisional)
+            Report(now, target.id, NotChecked(target.id, target.name, CheckProgress::kPartial));
           Check(target, std::move(known), Concluding(target.id));
         });
 }
@@ -210,7 +215,7 @@ void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> surve
                            then = std::move(then),
                            view = state.catalog().View(target.id).value()]() mutable {
              InLoop(target.id,
-                    [verdict = JudgeSurvey(fs_, target, survey, view),
+                    [verdict = JudgeSurvey(fs_, target, survey, view, options_.watermarks),
                      then = std::move(then)](state::State& now) mutable { then(now, verdict); });
            });
          });

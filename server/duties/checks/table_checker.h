@@ -22,31 +22,26 @@ struct CheckNeed {
   // Set by a reader that names each partition before it opens it. Unset: the whole table, which a
   // writer needs because any partition may hold the write id that the store would issue next.
   std::optional<std::vector<std::string>> partitions = std::nullopt;
+  bool until_end = false;  // a provisional table is not enough
 };
 
 // Checks a table against the store (table_survey.h) when it is first used after a start. The
-// sweeper checks those that nobody asks for. A table with many partitions can be read, partition
-// by partition, while its check goes on.
+// sweeper checks those that nobody asks for. A table with many partitions can be used while
+// its check goes on: provisionally, or else only for reading, partition by partition.
 //
 // Confined to the loop's thread: the methods that take the state are for commands.
 class TableChecker {
  public:
   struct Options {
-    size_t many_partitions = 1'000;  // a table with no more is checked as a whole first
-    // For larger ones, on the executor: whether the store is known to be current. As
-    // Watermarks::Agrees.
-    std::function<bool(const TableRow&, TxnId)> is_current = nullptr;
+    size_t many_partitions = 1'000;    // a table with no more is checked as a whole first
+    Watermarks* watermarks = nullptr;  // let larger ones be used provisionally
   };
   // Called inside a command, so it may only post or notify.
   using Waiter = std::function<void()>;
 
   // The references must outlive the checker, which must outlive the executor's tasks.
   TableChecker(Options options, CommandPort& port, Executor& executor, fs::FileSystem& fs)
-      : options_(std::move(options)),
-        port_(port),
-        executor_(executor),
-        fs_(fs),
-        lister_(executor, fs) {}
+      : options_(options), port_(port), executor_(executor), fs_(fs), lister_(executor, fs) {}
 
   // Suspends every table, or `only` some, until it has been checked. For the start.
   void SuspendTables(state::State& state, const std::optional<std::vector<TableId>>& only = {});

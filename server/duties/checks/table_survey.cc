@@ -1,6 +1,7 @@
 #include "server/duties/checks/table_survey.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
+#include "storage/table/for_each.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
@@ -88,6 +90,75 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
     }
   }
   return absl::OkStatus();
+}
+
+// Whether anything in `dir` was written before `time`. Where files can be renamed, LOAD DATA moves
+// older ones in, so there only directories and files with row ids count.
+absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
+                                      const std::string& dir,
+                                      TableKind kind,
+                                      Timestamp time) {
+  const bool has_rename = !fs::IsObjectStore(dir);
+  std::vector<std::string> paths;
+  if (has_rename) paths.push_back(dir);
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
+  for (const fs::DirEntry& entry : entries) {
+    const std::string path = fs::JoinPath(dir, entry.name);
+    if (has_rename && (kind != TableKind::kFullAcid || !entry.name.starts_with("bucket_")))
+      continue;
+    if (entry.kind != fs::EntryKind::kDirectory) {
+      paths.push_back(path);
+    } else if (auto inside = WasWrittenBefore(fs, path, kind, time); inside.value_or(true)) {
+      return inside;
+    }
+  }
+  for (const std::string& path : paths) {
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
+    SKEP_RETURN_IF_ERROR(fs::IgnoreNotFound(info.status()));
+    if (info.ok() && info->modified < time) return true;
+  }
+  return false;
+}
+
+absl::Status WriteIdUsedTwice(const TableRow& table,
+                              const std::string& path,
+                              int64_t write_id,
+                              const std::string& stamp) {
+  const absl::Status ahead = AheadOfStore(
+      table, path, fmt::format("was there before this server issued write id {}", write_id));
+  return MakeError(
+      ReasonOf(ahead),
+      fmt::format("{}. Before you register, move out this server's own directories of that id, if "
+                  "its write aborted or went to the same partition, and count the id as committed. "
+                  "If no other system wrote "
+                  "and only the files' times are wrong, remove {}",
+                  MessageOf(ahead),
+                  Printable(stamp)),
+      MetadataOf(ahead));
+}
+
+// Finds what was ahead of the store until a provisional table issued the same write id.
+absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
+                                      const TableSurvey& survey,
+                                      const TableRow& table,
+                                      Watermarks& watermarks) {
+  SKEP_ASSIGN_OR_RETURN(const Watermarks::Stamps stamps, watermarks.ReadStamps(table));
+  if (stamps.empty() || IsReplica(table)) return absl::OkStatus();
+  std::vector<std::pair<std::string, int64_t>> suspects;
+  for (const auto& [partition, found] : survey) {
+    for (const acid::AcidDir& dir : found.listing.dirs) {
+      if (dir.name.max_write_id < stamps.begin()->first) continue;
+      suspects.emplace_back(
+          fs::JoinPath(PartitionDirectory(table.location, partition), dir.name.name),
+          dir.name.max_write_id);
+    }
+  }
+  return table::ForEachRequest(table.location, suspects.size(), [&](size_t i) -> absl::Status {
+    const auto& [path, write_id] = suspects[i];
+    const Watermarks::Stamp& stamp = std::prev(stamps.upper_bound(write_id))->second;
+    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, stamp.time));
+    return is_older ? WriteIdUsedTwice(table, path, write_id, stamp.path) : absl::OkStatus();
+  });
 }
 
 // Without a record of files, only the write ids show that an empty directory should have some. A
@@ -167,22 +238,23 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view) {
+                         const state::TableView& view,
+                         Watermarks* watermarks) {
+  absl::Status error = survey.status();
   if (survey.ok()) {
     SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
-    return CheckNotAhead(fs,
-                         *survey,
-                         view.table,
-                         view.txns,
-                         target.suspended_at.value_or(TxnId(view.txns.ids.high)));
+    const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
+    SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view.table, view.txns, highest_txn));
+    if (watermarks != nullptr && target.suspended_at && target.partition_levels > 0)
+      error = CheckProvisionalWriteIds(fs, *survey, view.table, *watermarks);
+    if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
   }
   // A table that has passed once stays in service. So does one that only its clients may list.
-  const bool refused = ReasonOf(survey.status()) == ErrorReason::kStorageUnreadable &&
-                       fs::FaultOf(survey.status()) != fs::StorageFault::kUnreachable;
+  const bool refused = ReasonOf(error) == ErrorReason::kStorageUnreadable &&
+                       fs::FaultOf(error) != fs::StorageFault::kUnreachable;
   if (!target.suspended_at || refused) return absl::OkStatus();
   constexpr auto kFailed = state::CheckProgress::kFailed;
-  if (!absl::IsNotFound(survey.status()))
-    return NotChecked(target.id, target.name, kFailed, survey.status());
+  if (!absl::IsNotFound(survey.status())) return NotChecked(target.id, target.name, kFailed, error);
   const absl::Status missing = table::MalformedError(
       target.location,
       "is missing, so the table cannot be checked against the store; "

@@ -11,6 +11,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/duties/checks/watermarks.h"
 #include "server/duties/table_facts.h"
 #include "server/state/catalog/catalog.h"
 #include "server/state/files/files.h"
@@ -46,10 +47,12 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
 
-// Why the table must be suspended, or OK. `view` must be newer than `survey`.
+// Why the table must be suspended, or OK. `view` must be newer than `survey`. `watermarks` may be
+// null.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view);
+                         const state::TableView& view,
+                         Watermarks* watermarks);
 
 }  // namespace skep::duties

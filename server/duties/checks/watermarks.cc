@@ -19,6 +19,8 @@
 namespace skep::duties {
 namespace {
 
+constexpr std::string_view kStampDirSuffix = "-unchecked";
+
 // The highest transaction id and a newline follow.
 std::string WatermarkPrefix(const TableRow& table) {
   return fmt::format(
@@ -38,11 +40,10 @@ TableId WatermarkedTableOf(const state::Event& event) {
              : TableId();
 }
 
-absl::Status ReplaceWatermark(fs::FileSystem& fs,
+absl::Status ReplaceSmallFile(fs::FileSystem& fs,
                               const std::string& path,
                               const std::string& contents) {
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(path));
-  if (contents.empty()) return absl::OkStatus();
   if (absl::Status status = fs::WriteSmallFile(fs, path, contents); !absl::IsNotFound(status))
     return status;
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(path)));
@@ -73,6 +74,14 @@ void Watermarks::Review(const state::State& state) {
   for (const state::SweepTarget& table : state.files().SweepTargets())
     Update(state, table.id, /*changed=*/false);
   const absl::MutexLock lock(&mutex_);
+  std::erase_if(stamp_dirs_, [&](const auto& entry) {
+    const auto& [table, dir] = entry;
+    if (state.catalog().FindTable(table) != nullptr && !state.files().CheckNotSuspended(table).ok())
+      return false;
+    mutex_.AssertHeld();
+    pending_[dir] = "";
+    return true;
+  });
   if (!pending_.empty() && std::exchange(idle_, false)) executor_.Post([this] { WritePending(); });
 }
 
@@ -86,7 +95,7 @@ void Watermarks::Update(const state::State& state, TableId table, bool changed) 
     kept_.erase(old);
   }
   if (path.empty()) return;
-  const absl::Status suspension = state.files().CheckNotSuspended(table);
+  const absl::Status suspension = state::IgnoreProvisional(state.files().CheckNotSuspended(table));
   if (state::ProgressOf(suspension) || fs::IsUnrecognizedRoot(suspension)) return;
   const auto [kept, is_new] = kept_.try_emplace(table, Kept{path});
   if (std::exchange(kept->second.in_service, suspension.ok()) == suspension.ok() && !is_new &&
@@ -113,7 +122,9 @@ void Watermarks::WritePending() {
   }
   absl::Status status;
   std::erase_if(files, [&](const auto& file) {
-    const absl::Status replaced = ReplaceWatermark(fs_, file.first, file.second);
+    const auto& [path, contents] = file;
+    const absl::Status replaced =
+        contents.empty() ? fs_.RemoveTree(path) : ReplaceSmallFile(fs_, path, contents);
     status.Update(replaced);
     return replaced.ok();
   });
@@ -134,6 +145,34 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   contents.pop_back();
   const std::optional<int64_t> txn = ParseInt64(contents.substr(prefix.size()));
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
+}
+
+bool Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
+  if (options_.is_restored || !Agrees(table, highest_txn)) return false;
+  const std::string dir = PathOf(table).append(kStampDirSuffix);
+  const absl::Status stamped =
+      ReplaceSmallFile(fs_, fs::JoinPath(dir, table.next_write_id.ToString()), "");
+  const absl::MutexLock lock(&mutex_);
+  stamp_dirs_[table.id] = dir;
+  return stamped.ok();
+}
+
+absl::StatusOr<Watermarks::Stamps> Watermarks::ReadStamps(const TableRow& table) {
+  Stamps stamps;
+  std::string dir = PathOf(table);
+  if (dir.empty()) return stamps;
+  dir += kStampDirSuffix;
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, dir));
+  for (const fs::DirEntry& entry : entries) {
+    const std::optional<int64_t> first = ParseInt64(entry.name);
+    if (!first || *first >= table.next_write_id.value()) continue;
+    const std::string path = fs::JoinPath(dir, entry.name);
+    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs_.Stat(path));
+    stamps[*first] = {path, info.modified};
+  }
+  const absl::MutexLock lock(&mutex_);
+  if (!entries.empty()) stamp_dirs_[table.id] = dir;
+  return stamps;
 }
 
 void Watermarks::Flush(std::chrono::milliseconds limit) {

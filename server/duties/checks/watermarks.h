@@ -18,18 +18,28 @@
 namespace skep::duties {
 
 // Keeps the last write id of each table with many partitions in a file of its warehouse root. A
-// store that agrees with this file is not an older copy, so the table can be used after a start
-// without listing it.
+// store that agrees with this file is not an older copy, so the table can be used provisionally
+// after a start, before it has been listed.
 //
-// The file is replaced as soon as a write id has been issued or a compaction has committed. Nothing
-// waits for that: after a kill in between, the two disagree and the table is listed.
+// Another system may still have used the next write ids. So an empty file, a stamp, is written
+// before they are issued, and kept until the check passes. A directory that has such an id and is
+// older than the stamp is not this server's. Both times come from the storage's clock.
+//
+// The watermark is replaced as soon as a write id has been issued or a compaction has committed.
+// Nothing waits for that: after a kill in between, the two disagree and the table is listed.
 class Watermarks {
  public:
   struct Options {
     std::vector<std::string> roots;
     uint64_t store_id = 0;
     size_t many_partitions = 0;  // a table with no more has no file
+    bool is_restored = false;    // then no table is admitted
   };
+  struct Stamp {
+    std::string path;
+    Timestamp time;
+  };
+  using Stamps = std::map<int64_t, Stamp>;  // by the first write id that was issued after each
 
   // The references must outlive this, which must outlive the tasks of the single-threaded executor.
   Watermarks(Options options, Executor& executor, fs::FileSystem& fs)
@@ -40,16 +50,22 @@ class Watermarks {
   // Likewise, now and then. Notices the checks that have ended, and repeats what has failed.
   void Review(const state::State& state);
 
-  // The rest is thread-safe. `highest_txn` is the store's at the start.
-  bool Agrees(const TableRow& table, TxnId highest_txn) const;
+  // The rest is thread-safe.
+
+  // Whether the table may be used provisionally. If so, it has a new stamp. `highest_txn` is the
+  // store's at the start.
+  bool Admit(const TableRow& table, TxnId highest_txn);
+  // Includes those of earlier starts. Review removes them once the table has passed its check.
+  absl::StatusOr<Stamps> ReadStamps(const TableRow& table);
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
 
  private:
   // Empty for a table outside the roots.
   std::string PathOf(const TableRow& table) const;
+  bool Agrees(const TableRow& table, TxnId highest_txn) const;
   void Update(const state::State& state, TableId table, bool changed);
-  // Empty `contents` remove the file.
+  // Empty `contents` remove the file or directory.
   void Put(const std::string& path, std::string contents);
   void WritePending();
 
@@ -64,6 +80,7 @@ class Watermarks {
   std::map<TableId, Kept> kept_;  // used on the loop's thread
   absl::Mutex mutex_;
   std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
+  std::map<TableId, std::string> stamp_dirs_ ABSL_GUARDED_BY(mutex_);
   bool idle_ ABSL_GUARDED_BY(mutex_) = true;
   bool failing_ = false;  // used on the executor
 };

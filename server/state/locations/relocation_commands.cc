@@ -11,6 +11,7 @@
 #include "server/state/errors.h"
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
+#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/in_place_replica.h"
@@ -90,7 +91,10 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   if (IsInside(command.from, command.to) || IsInside(command.to, command.from))
     return InvalidField("to", "overlaps " + command.from + "; choose another directory");
   if (IsInPlaceReplica(table->properties)) return CheckNotReplica(*table, "move");
-  if (!table->moving_to.empty()) SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
+  // The check of a provisional table needs the times of its files, which a copy loses.
+  absl::Status suspension = s.CheckNotSuspended(table->id);
+  if (!table->moving_to.empty() || ProgressOf(suspension) == CheckProgress::kProvisional)
+    return suspension;
   RelocationPlan plan{*table};
   if (IsTransactional(table->kind) && !IsInside(table->location, command.from)) return plan;
   std::vector<std::string> locations = {table->location};

@@ -7,6 +7,7 @@
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
+#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/hive/storage_properties.h"
 
@@ -41,7 +42,7 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "write to"));
-    SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->id));
+    SKEP_RETURN_IF_ERROR(IgnoreProvisional(s.CheckNotSuspended(row->id)));
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {
       return TableMayNot(
           row->name, "write to", "it is read-only; unset its property skep.read.only");

@@ -9,6 +9,7 @@
 #include "proto/wire/snapshot_wire.h"
 #include "server/state/hive/hive_clients.h"
 #include "server/state/locations/locations.h"
+#include "server/state/table_check.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/methods/lock_methods.h"
 #include "storage/base/status_macros.h"
@@ -140,7 +141,7 @@ WriteIdSnapshot TransactionMethods::WriteIdsOf(const TableName& name,
   Check(caller_.Run([&](state::State& state, state::Now, state::Unit&) -> absl::Status {
     const TableRow* const table = state.catalog().FindTable(name);
     if (table == nullptr) return absl::OkStatus();
-    SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(table->id));
+    SKEP_RETURN_IF_ERROR(state::IgnoreProvisional(state.files().CheckNotSuspended(table->id)));
     SKEP_ASSIGN_OR_RETURN(
         write_ids,
         state.hive_clients().WriteIdsUnder(table->id, txns.value_or(ValidIds{.high = INT64_MAX})));

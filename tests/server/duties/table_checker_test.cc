@@ -1,14 +1,18 @@
 #include "server/duties/checks/table_checker.h"
 
+#include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/duties/checks/sweeper.h"
 #include "server/state/table_check.h"
 #include "tests/server/duties/duty_world.h"
 #include "tests/testing/status_matchers.h"
@@ -105,6 +109,124 @@ TEST_F(TableCheckerTest, AFailedCheckIsRepeatedByTheNextCall) {
   EXPECT_THAT(Need(std::nullopt), HasReason(ErrorReason::kMalformedDirectory));
   std::filesystem::rename(world_.root / "away", world_.Warehouse());
   EXPECT_THAT(Need(std::nullopt), IsOk());
+}
+
+// The same table with a watermark. Another system writes to it while the server is down.
+class ProvisionalTableTest : public TableCheckerTest {
+ protected:
+  void SetUp() override {
+    table_ = world_.CreateTable("p", "k int").id;
+    for (int k = 1; k <= 3; ++k) world_.InsertOne("p", "k=" + std::to_string(k));
+    checks_.emplace(world_);
+  }
+
+  // Kills the server, and runs the next one until the table can be written.
+  void Restart() {
+    checks_->watermarks.Review(state());
+    world_.executor.RunReady();
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(world_.Warehouse()))
+      std::filesystem::last_write_time(entry, entry.last_write_time() - std::chrono::minutes(1));
+    world_.port.Restart();
+    checks_.emplace(world_);
+    checks_->checker.SuspendTables(state());
+    checks_->checker.Begin(state(), table_);
+    checks_->executor.RunOne();
+    world_.executor.RunReady();
+    ASSERT_EQ(state::ProgressOf(Suspension()), state::CheckProgress::kProvisional);
+  }
+
+  std::string WriteDelta(const std::string& partition, WriteId id) {
+    const std::string name = acid::DeltaDirName(acid::DirKind::kDelta, id, id, 0);
+    compact::WriteAcidFile(
+        world_.fs, world_.Dir("p", partition), name, {{.write_id = id.value(), .id = -1}});
+    return fs::JoinPath(world_.Dir("p", partition), name);
+  }
+
+  void Write(bool commits) {
+    if (commits) return world_.InsertOne("p", "k=1");
+    const TxnId txn = world_.Open();
+    WriteDelta("k=1", world_.Allocate(txn, "p"));
+    world_.Abort(txn);
+  }
+
+  void FinishCheck() {
+    do {
+      world_.executor.RunReady();
+    } while (checks_->executor.RunOne());
+  }
+
+  void Sweep() {
+    Sweeper sweeper({.watermarks = &checks_->watermarks},
+                    world_.port,
+                    world_.executor,
+                    world_.clock,
+                    world_.fs);
+    world_.RunOnce(sweeper);
+  }
+
+  absl::Status Suspension() { return state().files().CheckNotSuspended(table_); }
+
+  struct Checks {
+    explicit Checks(DutyWorld& world)
+        : executor(world.clock),
+          watermarks(
+              {.roots = {world.Warehouse()}, .many_partitions = 2}, world.executor, world.fs),
+          checker(
+              {.many_partitions = 2, .watermarks = &watermarks}, world.port, executor, world.fs) {}
+    testing::ManualExecutor executor;
+    Watermarks watermarks;
+    TableChecker checker;
+  };
+  std::optional<Checks> checks_;
+};
+
+TEST_F(ProvisionalTableTest, OnlyAForeignDeltaSuspendsItAndIsNeverRemoved) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    std::string foreign;
+    for (unsigned starts = 1 + random() % 3; starts > 0; --starts) {
+      if (foreign.empty() && random() % 2 == 0)
+        foreign = WriteDelta(random() % 2 == 0 ? "k=2" : "k=9", world_.Table("p").next_write_id);
+      ASSERT_NO_FATAL_FAILURE(Restart());
+      for (unsigned writes = random() % 3; writes > 0; --writes) Write(random() % 2 == 0);
+    }
+    if (random() % 2 == 0) {
+      FinishCheck();
+      EXPECT_EQ(Suspension().ok(), foreign.empty());
+    }
+    Sweep();
+    if (!foreign.empty()) {
+      EXPECT_THAT(Suspension(), HasReason(ErrorReason::kTableAheadOfStore));
+      EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+      EXPECT_GT(std::filesystem::remove_all(foreign), 0);
+      Sweep();
+    }
+    ASSERT_THAT(Suspension(), IsOk());
+  }
+}
+
+TEST_F(ProvisionalTableTest, CompactionWaitsForTheCheck) {
+  world_.InsertOne("p", "k=1");
+  const CompactionId id = world_.Enqueue("p", "k=1", CompactionType::kMajor);
+  Restart();
+  world_.WorkOnce();
+  EXPECT_EQ(world_.Compaction(id).state, CompactionState::kInitiated);
+  FinishCheck();
+  world_.WorkOnce();
+  EXPECT_EQ(world_.Compaction(id).state, CompactionState::kReadyForCleaning);
+}
+
+TEST_F(ProvisionalTableTest, AnOldFileIsForeignUnlessItWasLoaded) {
+  for (const bool is_loaded : {true, false}) {
+    const std::string old = world_.Warehouse() + "/old";
+    std::ofstream(old) << "rows";
+    Restart();
+    const std::string delta = WriteDelta("k=1", world_.Allocate(world_.Open(), "p"));
+    std::filesystem::rename(old, delta + (is_loaded ? "/000000_0" : "/bucket_00001"));
+    FinishCheck();
+    EXPECT_EQ(Suspension().ok(), is_loaded) << Suspension();
+  }
 }
 
 }  // namespace
