@@ -2,6 +2,7 @@
 
 import random
 import re
+import sqlite3
 
 from harness import json_lines
 from sql_harness import SqlTest
@@ -47,6 +48,28 @@ class JoinKeys(SqlTest):
         for size in ("0", "1GB"):
             rows = self.sql(f"SET skep.cache.size = {size};" + "".join(queries))
             self.assertEqual(list(zip(queries, rows)), list(zip(queries, expected)))
+
+    def test_a_small_table_is_the_build_side_and_the_rows_are_those_of_sqlite(self):
+        dice, judge = random.Random(4), sqlite3.connect(":memory:")
+        self.addCleanup(judge.close)
+        tables = {"days": [(k, k // 50, k % 7) for k in range(5000)],
+                  "items": [(k if k % 50 else None, k % 11, k % 5) for k in range(400)],
+                  "sales": [(dice.randrange(200), dice.choice([None, *range(420)]), k % 5) for k in range(3000)]}
+        for name, rows in tables.items():
+            for execute in (self.sql, judge.execute):
+                execute(f"CREATE TABLE {name} (k INT, a INT, b INT)")
+            judge.executemany(f"INSERT INTO {name} VALUES (?, ?, ?)", rows)
+            self.ctl("ingest", f"{self.database}.{name}", stdin=json_lines([dict(zip("kab", row)) for row in rows]))
+        star = "FROM sales s JOIN days d ON s.k = d.k AND d.a = 1 JOIN items i ON "
+        self.assertIn("a = passed_to_scan(k)", self.explain(f"SELECT i.a {star} s.a = i.k"))
+        keys = ["s.a = i.k", "s.a IS NOT DISTINCT FROM i.k", "s.a = i.k AND s.b = i.b", "s.a = i.k AND s.b + i.a > d.b"]
+        above = ["", "WHERE i.a = 3 OR d.b = 2", "LEFT JOIN items j ON j.k = i.a + d.b", "JOIN items j ON j.k = s.k",
+                 "WHERE EXISTS (SELECT 1 FROM items j WHERE j.k = i.a AND j.b < d.b)", "UNION SELECT a, b FROM items"]
+        queries = []
+        for _ in range(40):
+            x, y = dice.sample([f"{table}.{column}" for table in "sdi" for column in "kab"], 2)
+            queries.append(f"SELECT count(*), sum(x), sum(x * y) FROM (SELECT {x} x, {y} y {star} {dice.choice(keys)} {dice.choice(above)}) q;")
+        self.assertEqual(list(zip(queries, self.sql("".join(queries)))), [(query, list(judge.execute(query).fetchone())) for query in queries])
 
     def test_joins_in_shares_give_the_rows_of_whole_ones(self):
         self.fill(2000)

@@ -93,6 +93,7 @@ void PreparePlan(duckdb::OptimizerExtensionInput& input, OperatorPtr& plan) {
 }
 
 void FinishPlan(duckdb::OptimizerExtensionInput& input, OperatorPtr& plan) {
+  BuildOnSmallTables(*plan);
   SplitLargeJoins(input.optimizer, plan);
   PushDownRanges(*plan);
   PushDownJoinKeys(*plan);

@@ -42,6 +42,8 @@ bool IsEquality(const duckdb::JoinCondition& condition);
 
 // The share of a scan's rows that pass all of `filters`.
 double EstimateSelectivity(duckdb::LogicalGet& get, const Expressions& filters);
+// Builds the hash table of a join from a small table rather than from a join of uncertain size.
+void BuildOnSmallTables(duckdb::LogicalOperator& plan);
 // Tells each scan the ranges that the filter above it allows.
 void PushDownRanges(duckdb::LogicalOperator& plan);
 // Has each hash join give its keys to the scans that feed its probes.

@@ -1,6 +1,5 @@
 #include "client/sql/statements/scan_planning.h"
 
-#include <algorithm>
 #include <functional>
 #include <set>
 #include <utility>
@@ -82,28 +81,6 @@ class ScanPlanner {
     return scan_.as_of || scan_.changes ? absl::OkStatus() : ApplyStatistics();
   }
 
-  // The thread that reads a row also joins and aggregates it, which can take far longer. So even a
-  // small table is worth dividing in a join, unless that costs requests.
-  absl::Status DivideForJoin() {
-    constexpr int64_t kFewRows = 16'000;
-    constexpr int64_t kJoinedRowBytes = 128;
-    if (scan_.splits.size() != 1 || scan_.unfiltered_rows < kFewRows || scan_.as_of ||
-        scan_.changes || scan_.table.kind != TableKind::kFullAcid || scan_.files != nullptr)
-      return absl::OkStatus();
-    for (const auto& [name, pieces] : scan_.splits[0].partitions) {  // only a whole file can be cut
-      if (std::ranges::any_of(pieces, [](auto& piece) { return piece.rows.has_value(); }))
-        return absl::OkStatus();
-    }
-    const auto partitions = std::exchange(scan_.splits[0].partitions, {});
-    client::SplitPacker packer(context_.environment.fs,
-                               scan_.splits[0],
-                               scan_.unfiltered_rows * kJoinedRowBytes * 3 / 5,
-                               kJoinedRowBytes);
-    for (const auto& [name, pieces] : partitions) SKEP_RETURN_IF_ERROR(packer.Add(name, pieces));
-    scan_.splits = packer.Finish();
-    return absl::OkStatus();
-  }
-
  private:
   absl::Status ApplyStatistics() {
     SKEP_ASSIGN_OR_RETURN(const std::optional<Statistics> statistics,
@@ -132,10 +109,7 @@ absl::Status PlanScans(Context& context, std::deque<TableScan>& scans) {
   }
   SKEP_RETURN_IF_ERROR(table::ForEachRequest(
       remote, planners.size(), [&](size_t i) { return planners[i].ListFiles(); }));
-  for (ScanPlanner& planner : planners) {
-    SKEP_RETURN_IF_ERROR(planner.Finish());
-    if (planners.size() > 1) SKEP_RETURN_IF_ERROR(planner.DivideForJoin());
-  }
+  for (ScanPlanner& planner : planners) SKEP_RETURN_IF_ERROR(planner.Finish());
   return absl::OkStatus();
 }
 
