@@ -18,6 +18,8 @@ namespace {
 using std::chrono::milliseconds;
 
 bool IsAmbiguous(const absl::Status& status) {
+  // A table that awaits its check is still there, so no attempt has dropped it.
+  if (MetadataOf(status).contains("check")) return false;
   return status.code() == absl::StatusCode::kUnavailable ||
          status.code() == absl::StatusCode::kDeadlineExceeded ||
          status.code() == absl::StatusCode::kCancelled ||

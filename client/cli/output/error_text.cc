@@ -33,7 +33,7 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kShuttingDown:
     case ErrorReason::kOverloaded:
     case ErrorReason::kTooManyOpenTxns:
-      return "Try again in a moment.";
+      return absl::StrContains(status.message(), "try again") ? "" : "Try again in a moment.";
     case ErrorReason::kCorruptStore:
     case ErrorReason::kCorruptFile:
       if (IsChecksumMismatch(status)) return "Nothing was changed.";  // its message has the advice
