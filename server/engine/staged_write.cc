@@ -9,6 +9,7 @@
 
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
+#include "server/rpc/commands/staged_file.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
@@ -172,19 +173,6 @@ class WriteFinisher {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<std::string> PartitionOf(const v1::StagedFile& file) const {
-    const std::vector<Column>& keys = table_.schema.partition_columns;
-    SKEP_RETURN_IF_ERROR(wire::CheckCount(
-        "partition_values", file.partition_values_size(), std::ssize(keys), std::ssize(keys)));
-    PartitionSpec spec;
-    for (const std::string& value : file.partition_values()) {
-      spec.values.emplace_back(keys[spec.values.size()].name,
-                               value.empty() ? std::nullopt : std::optional(value));
-    }
-    return wire::PartitionFromProto(NormalizePartitionName(FormatPartition(spec), keys),
-                                    "partition_values");
-  }
-
   absl::Status AddFile(const v1::StagedFile& file) {
     const Bucketing& bucketing = table_.schema.bucketing;
     const int32_t buckets = bucketing.bucketed() ? bucketing.count : acid::kMaxBuckets;
@@ -193,7 +181,8 @@ class WriteFinisher {
         wire::CheckCount("statement_id", file.statement_id(), 0, acid::kMaxStatements - 1));
     SKEP_RETURN_IF_ERROR(wire::CheckCount("rows", file.rows(), 1, int64_t{1} << 40));
     SKEP_ASSIGN_OR_RETURN(const std::string path, StagedPath(fs_, write_, file.file().path()));
-    SKEP_ASSIGN_OR_RETURN(const std::string partition, PartitionOf(file));
+    SKEP_ASSIGN_OR_RETURN(const std::string partition,
+                          wire::PartitionOf(file, table_.schema.partition_columns));
     if (!taken_.emplace(partition, file.bucket(), file.statement_id()).second)
       return wire::BadField("files", path + " has the partition, bucket and statement of another");
     table::StagedFile staged{path, file.file().size(), file.statement_id()};

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "proto/wire/base_wire.h"
+#include "server/rpc/commands/staged_file.h"
+#include "server/state/catalog/registry.h"
 #include "server/state/table_check.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
@@ -38,32 +40,59 @@ struct Needs {
   const state::State& state;
   std::vector<CheckNeed> all = {};
 
-  void Add(const v1::TableName& given, CheckNeed need = {}) {
+  const TableRow* Add(const v1::TableName& given, bool by_partition = false) {
     const absl::StatusOr<TableName> name = wire::FromProto(given, "table");
     const TableRow* const table = name.ok() ? state.catalog().FindTable(*name) : nullptr;
-    if (table == nullptr) return;
-    need.table = table->id;
-    all.push_back(std::move(need));
+    if (table == nullptr) return nullptr;
+    all.push_back({table->id});
+    if (by_partition) all.back().partitions.emplace();
+    return table;
   }
-  void AddRead(const v1::TableName& given, bool by_partition) {
-    Add(given, by_partition ? CheckNeed{.partitions = std::vector<std::string>()} : CheckNeed());
+  const TableRow* AddWrite(const v1::TableName& given) {
+    const TableRow* const table = Add(given, /*by_partition=*/true);
+    if (table != nullptr) all.back().writes = true;
+    return table;
+  }
+  // For the table that was added last.
+  void AddPartition(const TableRow& table, const std::string& given) {
+    const absl::StatusOr<std::string> name = state::CanonicalPartition(table, given);
+    if (auto& partitions = all.back().partitions; partitions && name.ok())
+      partitions->push_back(*name);
   }
 
   template <class Request>
   void Of(const Request& request) {
     Add(request.table());
   }
-  void Of(const v1::AcceptFilesRequest& request) { Add(request.table(), {.until_end = true}); }
-  void Of(const v1::CheckFilesRequest& request) { Add(request.table(), {.until_end = true}); }
-  void Of(const v1::EnqueueCompactionRequest& request) {
-    Add(request.table(), {.until_end = true});
+  void Of(const v1::AllocateWriteIdsRequest& request) { AddWrite(request.table()); }
+  void Of(const v1::BeginWriteRequest& request) { AddWrite(request.table()); }
+  void Of(const v1::AddPartitionsRequest& request) {
+    const TableRow* const table = AddWrite(request.table());
+    if (table == nullptr) return;
+    // A write from before the start goes on without the check.
+    if (state::ProgressOf(state::IgnoreProvisional(state.files().CheckNotSuspended(table->id))))
+      return all.pop_back();
+    for (const std::string& name : request.partitions()) AddPartition(*table, name);
+  }
+  void Of(const v1::FinishWriteRequest& request) {
+    const TableRow* const table = AddWrite(request.table());
+    if (table == nullptr) return;
+    for (const std::string& name : request.truncated_partitions()) AddPartition(*table, name);
+    for (const v1::StagedFile& file : request.files()) {
+      const auto name = wire::PartitionOf(file, table->schema.partition_columns);
+      if (name.ok()) AddPartition(*table, *name);
+    }
+  }
+  void Of(const v1::PlanScanRequest& request) {
+    if (Add(request.table()) == nullptr || request.has_as_of()) return;
+    all.back().partitions.emplace(request.partitions().begin(), request.partitions().end());
   }
   void Of(const v1::BeginTransactionRequest& request) {
-    for (const auto& table : request.write_tables()) Add(table);
-    for (const auto& table : request.read_tables()) AddRead(table, request.checks_files());
+    for (const auto& table : request.write_tables()) AddWrite(table);
+    for (const auto& table : request.read_tables()) Add(table, request.checks_files());
   }
   void Of(const v1::GetValidWriteIdsRequest& request) {
-    for (const auto& table : request.tables()) AddRead(table, request.checks_files());
+    for (const auto& table : request.tables()) Add(table, request.checks_files());
   }
   void Of(const v1::GetFilesRequest& request) {
     const auto& names = request.partitions();
@@ -72,7 +101,7 @@ struct Needs {
   }
   void Of(const v1::CommitTransactionRequest& request) {
     for (const v1::TableAlteration& alteration : request.alterations()) {
-      if (alteration.purge()) Add(alteration.table(), {.until_end = true});
+      if (alteration.purge()) Add(alteration.table());
     }
   }
 };
@@ -92,6 +121,7 @@ std::pair<const std::string, GatedRequest> Gated() {
 
 std::optional<GatedRequest> GatedRequestOf(const std::string& path) {
   const std::map<std::string, GatedRequest> requests = {Gated<v1::AcceptFilesRequest>(),
+                                                        Gated<v1::AddPartitionsRequest>(),
                                                         Gated<v1::AllocateWriteIdsRequest>(),
                                                         Gated<v1::BeginTransactionRequest>(),
                                                         Gated<v1::BeginWriteRequest>(),
@@ -149,12 +179,12 @@ class HeldCall : public std::enable_shared_from_this<HeldCall> {
       const absl::Status verdict = gate_.checker.Verdict(state, need);
       if (verdict.ok()) continue;
       if (Await(state, need, now.mono)) return {loop::Release::kLater, {}};
-      // The handler explains a lasting suspension itself, except to a reader that is under way.
+      // The handler explains a lasting suspension itself, except to a caller that is under way.
       // A reader finds out by itself that files are missing, and a move needs their record.
       const bool is_missing =
           fs::IsUnrecognizedRoot(verdict) || ReasonOf(verdict) == ErrorReason::kMalformedDirectory;
-      const bool is_reading = need.partitions && !need.partitions->empty();
-      if (is_reading ? is_missing : !absl::IsUnavailable(verdict)) continue;
+      const bool is_under_way = need.partitions && !need.partitions->empty();
+      if (is_under_way ? is_missing : !absl::IsUnavailable(verdict)) continue;
       call_.Refuse(verdict);
       return {};
     }

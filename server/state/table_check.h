@@ -16,8 +16,8 @@ enum class CheckProgress {
   kPending,
   // Only partitions that the store knows are left, and each may be read once it has been checked.
   kPartial,
-  // It may be read and written, because its watermark agrees with the store. Whatever moves,
-  // replaces or removes files still waits.
+  // Its watermark agrees with the store, so write ids are issued. Each partition may be read and
+  // written once it has been checked.
   kProvisional,
   kFailed,  // the directories could not be listed
 };
@@ -30,7 +30,7 @@ absl::Status NotChecked(TableId table,
                         CheckProgress progress,
                         const absl::Status& cause = absl::OkStatus());
 
-// What `suspension` means for a reader or writer.
+// What `suspension` means for a call that names its partitions before it uses them.
 absl::Status IgnoreProvisional(const absl::Status& suspension);
 
 // Both are unset for any other status.

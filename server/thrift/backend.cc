@@ -127,25 +127,24 @@ absl::Status Backend::Run(const Command& command) {
 }
 
 absl::Status Backend::AfterChecks(absl::FunctionRef<absl::Status()> attempt) {
-  std::set<std::pair<TableId, bool>> awaited;
+  std::set<TableId> awaited;
   while (true) {
     absl::Status status = attempt();
     const std::optional<TableId> table = state::UncheckedTableOf(status);
-    const bool until_end = state::ProgressOf(status) == state::CheckProgress::kProvisional;
-    if (!table || !awaited.emplace(*table, until_end).second) return status;
-    AwaitCheck({.table = *table, .until_end = until_end});
+    if (!table || !awaited.insert(*table).second) return status;
+    AwaitCheck(*table);
   }
 }
 
-void Backend::AwaitCheck(const duties::CheckNeed& need) {
+void Backend::AwaitCheck(TableId table) {
   constexpr absl::Duration kLongestStep = absl::Minutes(5);
   for (bool first = true, running = true; running; first = false) {
     const auto progress = std::make_shared<absl::Notification>();
     const auto waiter =
         std::make_shared<duties::TableChecker::Waiter>([progress] { progress->Notify(); });
     const absl::Status asked = port_.RunAndWait([&](state::State& state, state::Now, state::Unit&) {
-      if (first) checker_.Begin(state, need.table);
-      running = !checker_.Verdict(state, need).ok() && checker_.Await(state, need, waiter);
+      if (first) checker_.Begin(state, table);
+      running = checker_.Await(state, {table}, waiter);
       return absl::OkStatus();
     });
     running = asked.ok() && running && progress->WaitForNotificationWithTimeout(kLongestStep);

@@ -67,7 +67,7 @@ class Backend {
   // Thrift clients do not retry. So an attempt that is refused for an unchecked table is made again
   // after the check.
   absl::Status AfterChecks(absl::FunctionRef<absl::Status()> attempt);
-  void AwaitCheck(const duties::CheckNeed& need);
+  void AwaitCheck(TableId table);
 
   std::unordered_map<std::string, loop::Method> methods_;  // by the name of the request
   loop::BatchCore& core_;

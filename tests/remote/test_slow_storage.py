@@ -100,17 +100,22 @@ class LargeTable(SlowStorageTest):
                                         for key, (data, written) in self.server.objects.items() if "/other/delta_0000002" in key})
         _, released = self.stall_all("prefix=.*/shared/p=999/(&|$)")
         self.start_daemon()
-        self.fails("ALREADY_EXISTS", "sql", f"INSERT INTO {table} VALUES (8, '5')")
-        self.ctl("sql", f"INSERT INTO {table} VALUES (100, '0')")
+        self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (8, '1'); ROLLBACK; INSERT INTO {table} VALUES (100, '0')")
         times_out(self.try_ctl, "has not been checked", "compact", f"{table}/p=0", "--type", "major")
-        self.daemon.stop(signal.SIGKILL)
-        released.set()
+        self.assertIn("STORE_BUSY", self.try_ctl("sql", f"DROP TABLE {table}", "--timeout", "8s").stderr)
+        self.assertNotIn("EXCLUSIVE", self.ctl("show", "locks"))
+        self.kill_at_watermark(location, 3)
         self.start_daemon()
-        self.fails("before this server issued write id 2", "compact", f"{table}/p=5", "--type", "major", "--timeout", "2m")
+        self.fails("before this server issued write id 2", "sql", f"INSERT OVERWRITE TABLE {table} PARTITION (p = '5') VALUES (9)")
+        released.set()
 
         self.ctl("drop", "table", table, "--yes")
-        self.ctl("register", "table", table, location, "--write-ids", f"{table}:3:::", "--timeout", "2m")
-        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '5')"), "127\n")
+        register = ("register", "table", table, location, "--timeout", "2m")
+        write_ids = self.fails("was aborted", *register).split(" if they did commit")[0].split()[-1]
+        with self.server.lock:
+            self.server.objects = {key: value for key, value in self.server.objects.items() if "/shared/p=1/delta" not in key}
+        self.ctl(*register, "--write-ids", write_ids)
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '1', '5')"), "127\n")
         wait_for(lambda: not any("-unchecked" in key for key in list(self.server.objects)), "the stamps to go")
         self.ctl("drop", "table", table, "--yes")
 

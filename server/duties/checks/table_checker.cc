@@ -16,6 +16,11 @@ std::optional<CheckProgress> ProgressIn(const state::State& state, TableId table
   return state::ProgressOf(state.files().CheckNotSuspended(table));
 }
 
+bool IsMetByPartition(const CheckNeed& need, std::optional<CheckProgress> progress) {
+  return need.partitions && (progress == CheckProgress::kProvisional ||
+                             (progress == CheckProgress::kPartial && !need.writes));
+}
+
 void WakeAll(std::vector<std::weak_ptr<TableChecker::Waiter>>& waiters) {
   for (const auto& weak : std::exchange(waiters, {})) {
     if (const auto waiter = weak.lock()) (*waiter)();
@@ -54,14 +59,12 @@ absl::Status TableChecker::Verdict(const state::State& state, const CheckNeed& n
   const TableRow* const table = state.catalog().FindTable(need.table);
   if (entry == tables_.end() || table == nullptr) return absl::OkStatus();
   absl::Status suspension = state.files().CheckNotSuspended(need.table);
-  if (!need.until_end) suspension = state::IgnoreProvisional(suspension);
-  if (!need.partitions || state::ProgressOf(suspension) != CheckProgress::kPartial)
-    return suspension;
+  if (!IsMetByPartition(need, state::ProgressOf(suspension))) return suspension;
   const auto has_passed = [&](const std::string& partition) {
     const auto asked = entry->second.asked.find(partition);
     return asked != entry->second.asked.end()
                ? asked->second
-               : !state.catalog().HasPartition(table->name, partition);
+               : !need.writes && !state.catalog().HasPartition(table->name, partition);
   };
   return std::ranges::all_of(*need.partitions, has_passed) ? absl::OkStatus() : suspension;
 }
@@ -94,11 +97,11 @@ bool TableChecker::Await(const state::State& state,
   const std::optional<CheckProgress> progress = ProgressIn(state, need.table);
   if (stopped_ || found == tables_.end() || !found->second.running || !progress) return false;
   Entry& entry = found->second;
-  if (need.partitions && progress == CheckProgress::kPartial) {
+  if (IsMetByPartition(need, progress)) {
     const TableName& name = state.catalog().FindTable(need.table)->name;
     std::vector<std::string> added;
     for (const std::string& partition : *need.partitions) {
-      if (state.catalog().HasPartition(name, partition) &&
+      if ((need.writes || state.catalog().HasPartition(name, partition)) &&
           entry.asked.emplace(partition, false).second)
         added.push_back(partition);
     }

@@ -19,15 +19,16 @@ namespace skep::duties {
 // What a call must have checked before it uses a table.
 struct CheckNeed {
   TableId table;
-  // Set by a reader that names each partition before it opens it. Unset: the whole table, which a
-  // writer needs because any partition may hold the write id that the store would issue next.
+  // Set by a caller that names each partition before it uses it. Unset: the whole table.
   std::optional<std::vector<std::string>> partitions = std::nullopt;
-  bool until_end = false;  // a provisional table is not enough
+  // Unless the table is provisional, a writer needs all of it, because any partition may hold the
+  // next write id. Its partitions may be new, so the caller must have validated their names.
+  bool writes = false;
 };
 
 // Checks a table against the store (table_survey.h) when it is first used after a start. The
-// sweeper checks those that nobody asks for. A table with many partitions can be used while
-// its check goes on: provisionally, or else only for reading, partition by partition.
+// sweeper checks those that nobody asks for. A table with many partitions can be read, partition
+// by partition, while its check goes on. If it is provisional, it can be written too.
 //
 // Confined to the loop's thread: the methods that take the state are for commands.
 class TableChecker {

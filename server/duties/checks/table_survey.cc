@@ -4,6 +4,7 @@
 #include <iterator>
 #include <optional>
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include "server/state/table_check.h"
@@ -123,18 +124,23 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
 absl::Status WriteIdUsedTwice(const TableRow& table,
                               const std::string& path,
                               int64_t write_id,
-                              const std::string& stamp) {
-  const absl::Status ahead = AheadOfStore(
-      table, path, fmt::format("was there before this server issued write id {}", write_id));
+                              const Watermarks::Stamp& stamp) {
   return MakeError(
-      ReasonOf(ahead),
-      fmt::format("{}. Before you register, move out this server's own directories of that id, if "
-                  "its write aborted or went to the same partition, and count the id as committed. "
-                  "If no other system wrote "
-                  "and only the files' times are wrong, remove {}",
-                  MessageOf(ahead),
-                  Printable(stamp)),
-      MetadataOf(ahead));
+      ErrorReason::kTableAheadOfStore,
+      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} was there "
+                  "before this server issued write id {2}. If the directory does not belong to the "
+                  "table, move it out. To keep its rows, run `skepctl drop table {0}` (the files "
+                  "stay) and `skepctl register table {0} {3}`. If that reports an aborted write, "
+                  "move out that write's directories that are not older than {4}, and give the "
+                  "write ids as if it had committed. If no other system wrote and only the files' "
+                  "times are wrong, remove {5}",
+                  table.name.ToString(),
+                  Printable(path),
+                  write_id,
+                  Printable(table.location),
+                  absl::FormatTime(absl::FromChrono(stamp.time), absl::UTCTimeZone()),
+                  Printable(stamp.path)),
+      {{"table", table.name.ToString()}, {"path", path}});
 }
 
 // Finds what was ahead of the store until a provisional table issued the same write id.
@@ -157,7 +163,7 @@ absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
     const auto& [path, write_id] = suspects[i];
     const Watermarks::Stamp& stamp = std::prev(stamps.upper_bound(write_id))->second;
     SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, stamp.time));
-    return is_older ? WriteIdUsedTwice(table, path, write_id, stamp.path) : absl::OkStatus();
+    return is_older ? WriteIdUsedTwice(table, path, write_id, stamp) : absl::OkStatus();
   });
 }
 

@@ -7,7 +7,6 @@
 #include "server/state/errors.h"
 #include "server/state/history/history.h"
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/attachment_keys.h"
 #include "storage/model/history/read_properties.h"
@@ -60,7 +59,7 @@ absl::StatusOr<PinnedTable> PinHistory(
   if (!IsTransactional(table->kind)) return NotTransactional(name, "read the history of");
   if (IsInPlaceReplica(table->properties))
     return TableMayNot(name, "read the history of", "it follows a table in Hive, which keeps none");
-  SKEP_RETURN_IF_ERROR(IgnoreProvisional(s.CheckNotSuspended(table->id)));
+  SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
   s.pins.Name(id, txn->row.snapshot_seq, table->id);
   return PinnedTable{*table, txn->row.open_time - s.RetentionOf(*table).history};
 }

@@ -160,9 +160,9 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
   std::vector<const TableRow*> tables;
   for (const TableName& name : command.tables) {
     SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
-    const absl::Status suspension = IgnoreProvisional(s.CheckNotSuspended(table->id));
+    const absl::Status suspension = s.CheckNotSuspended(table->id);
     if (!command.checks_files || ProgressOf(suspension) != CheckProgress::kPartial)
-      SKEP_RETURN_IF_ERROR(suspension);
+      SKEP_RETURN_IF_ERROR(command.checks_files ? IgnoreProvisional(suspension) : suspension);
     if (!command.checks_files) SKEP_RETURN_IF_ERROR(s.CheckNotDamaged(table->id));
     if (!command.checks_files && IsInPlaceReplica(table->properties)) {
       return TableMayNot(name,

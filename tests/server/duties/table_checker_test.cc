@@ -206,6 +206,17 @@ TEST_F(ProvisionalTableTest, OnlyAForeignDeltaSuspendsItAndIsNeverRemoved) {
   }
 }
 
+TEST_F(ProvisionalTableTest, APartitionIsCheckedBeforeItsFirstUse) {
+  Restart();
+  const auto is_met = [&](const CheckNeed& need) {
+    return checks_->checker.Verdict(state(), need).ok();
+  };
+  EXPECT_TRUE(is_met({table_, Names(), /*writes=*/true}));
+  EXPECT_FALSE(is_met({table_, Names{"k=9"}, /*writes=*/true}));
+  EXPECT_FALSE(is_met({table_, Names{"k=1"}}));
+  EXPECT_FALSE(is_met({table_}));
+}
+
 TEST_F(ProvisionalTableTest, CompactionWaitsForTheCheck) {
   world_.InsertOne("p", "k=1");
   const CompactionId id = world_.Enqueue("p", "k=1", CompactionType::kMajor);
