@@ -200,13 +200,15 @@ class Scan {
   }
 
   // A compaction's output spans aborted write ids without having their rows.
-  IdSet FindKnownAborts() {
+  IdSet FindKnownAborts(std::vector<std::string>& directories) {
     IdSet aborted;
     for (const auto& [partition, listing] : listings_) {
       for (const acid::AcidDir& dir : listing.dirs) {
         const IdSet ids = acid::WriteIdsOnDisk({.dirs = {dir}}, request_.known_aborted);
         const std::string path = fs::JoinPath(PathOf(partition), dir.name.name);
-        if (!ids.empty() && !table::ReadManifest(fs_, path).value_or(std::nullopt)) aborted = aborted.With(ids);
+        if (ids.empty() || table::ReadManifest(fs_, path).value_or(std::nullopt)) continue;
+        aborted = aborted.With(ids);
+        directories.push_back(Printable(fs::JoinPath(partition, dir.name.name)));
       }
     }
     return aborted;
@@ -215,8 +217,18 @@ class Scan {
   // The files may be another table's by now, so the user decides.
   absl::Status CheckNoneAborted(int64_t high) {
     SKEP_ASSIGN_OR_RETURN(const IdSet unfinished, FindUnfinishedWrites());
-    const IdSet aborted = FindKnownAborts();
+    std::vector<std::string> directories;
+    const IdSet aborted = FindKnownAborts(directories);
     if (aborted.empty() && unfinished.empty()) return absl::OkStatus();
+    constexpr size_t kMaxShown = 10;
+    if (const size_t count = directories.size(); count > kMaxShown) {
+      directories.resize(kMaxShown);
+      directories.push_back(fmt::format("and {} more", count - kMaxShown));
+    }
+    const std::string was_aborted = fmt::format(
+        "was aborted in the table that was there (such ids are in {}; if another system "
+        "committed some of those, move out the others and use the second list)",
+        JoinText(directories, ", "));
     const auto list = [&](const IdSet& ids) {
       return FormatWriteIdList({.table = request_.name, .ids = {high, {}, ids}});
     };
@@ -225,7 +237,7 @@ class Scan {
         fmt::format("{} has files of write id {}, which {}; register it with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit",
                     Printable(request_.location),
                     (aborted.empty() ? unfinished : aborted).intervals().front().first,
-                    aborted.empty() ? "its writer did not finish" : "was aborted in the table that was there",
+                    aborted.empty() ? "its writer did not finish" : was_aborted,
                     list(aborted.With(unfinished)), list({})),
         {{"field", "valid_write_ids"}, {"path", request_.location}});
   }

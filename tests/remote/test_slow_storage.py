@@ -109,9 +109,10 @@ class LargeTable(SlowStorageTest):
         self.fails("before this server issued write id 2", "sql", f"INSERT OVERWRITE TABLE {table} PARTITION (p = '5') VALUES (9)")
         released.set()
 
+        ddl = self.file(self.ctl("sql", f"SHOW CREATE TABLE {table}"))
         self.ctl("drop", "table", table, "--yes")
-        register = ("register", "table", table, location, "--timeout", "2m")
-        write_ids = self.fails("was aborted", *register).split(" if they did commit")[0].split()[-1]
+        register = ("register", "table", table, location, "--ddl", ddl, "--timeout", "2m")
+        write_ids = self.fails("p=1/delta_0000002_0000002_0000, p=5/delta_0000002_0000002_0000", *register).split(" if they did commit")[0].split()[-1]
         with self.server.lock:
             self.server.objects = {key: value for key, value in self.server.objects.items() if "/shared/p=1/delta" not in key}
         self.ctl(*register, "--write-ids", write_ids)

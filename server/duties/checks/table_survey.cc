@@ -23,17 +23,43 @@
 namespace skep::duties {
 namespace {
 
-absl::Status AheadOfStore(const TableRow& table, const std::string& path, std::string_view why) {
+using Stamps = Watermarks::Stamps;
+
+// The server's own abort of such an id says nothing about another system's write.
+std::string AdviceOnReusedIds(const Stamps& stamps) {
+  if (stamps.empty()) return "";
+  std::vector<std::string> ranges;
+  for (const auto& [first, stamp] : stamps) {
+    ranges.push_back(
+        fmt::format("from {} since {}",
+                    first,
+                    absl::FormatTime(absl::FromChrono(stamp.time), absl::UTCTimeZone())));
+  }
+  return fmt::format(
+      ". This server has issued write ids {}, which another system may have used before. If "
+      "`register` reports such an id as aborted, "
+      "move out any of its directories written at or after that time, and count it as committed in "
+      "--write-ids",
+      JoinText(ranges, " and "));
+}
+
+absl::Status AheadOfStore(const TableRow& table,
+                          const std::string& path,
+                          std::string_view why,
+                          const Stamps& stamps) {
   return MakeError(
       ErrorReason::kTableAheadOfStore,
-      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. "
-                  "Start skepd on its newest store. If that is lost, run `skepctl drop table {0}` "
-                  "(the files stay) and `skepctl register table {0} {3}`. If the directory does "
-                  "not belong to the table, move it out",
-                  table.name.ToString(),
-                  Printable(path),
-                  why,
-                  Printable(table.location)),
+      fmt::format(
+          "{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. "
+          "If the directory does not belong to the table, move it out. If there is a newer "
+          "store, start skepd on that. Otherwise save the output of SHOW CREATE TABLE, run "
+          "`skepctl drop table {0}` "
+          "(the files stay), and run `skepctl register table {0} {3}` with that file as --ddl{4}",
+          table.name.ToString(),
+          Printable(path),
+          why,
+          Printable(table.location),
+          AdviceOnReusedIds(stamps)),
       {{"table", table.name.ToString()}, {"path", path}});
 }
 
@@ -65,7 +91,8 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
                            const TableSurvey& survey,
                            const TableRow& table,
                            const TxnSnapshot& txns,
-                           TxnId highest_txn) {
+                           TxnId highest_txn,
+                           const Stamps& stamps) {
   // Its files arrive before their write ids, and its record shows whether any are missing.
   if (IsReplica(table)) return absl::OkStatus();
   for (const auto& [partition, found] : survey) {
@@ -87,7 +114,7 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
           why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
         }
       }
-      if (!why.empty()) return AheadOfStore(table, fs::JoinPath(dir, name.name), why);
+      if (!why.empty()) return AheadOfStore(table, fs::JoinPath(dir, name.name), why, stamps);
     }
   }
   return absl::OkStatus();
@@ -121,34 +148,11 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
   return false;
 }
 
-absl::Status WriteIdUsedTwice(const TableRow& table,
-                              const std::string& path,
-                              int64_t write_id,
-                              const Watermarks::Stamp& stamp) {
-  return MakeError(
-      ErrorReason::kTableAheadOfStore,
-      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} was there "
-                  "before this server issued write id {2}. If the directory does not belong to the "
-                  "table, move it out. To keep its rows, run `skepctl drop table {0}` (the files "
-                  "stay) and `skepctl register table {0} {3}`. If that reports an aborted write, "
-                  "move out that write's directories that are not older than {4}, and give the "
-                  "write ids as if it had committed. If no other system wrote and only the files' "
-                  "times are wrong, remove {5}",
-                  table.name.ToString(),
-                  Printable(path),
-                  write_id,
-                  Printable(table.location),
-                  absl::FormatTime(absl::FromChrono(stamp.time), absl::UTCTimeZone()),
-                  Printable(stamp.path)),
-      {{"table", table.name.ToString()}, {"path", path}});
-}
-
 // Finds what was ahead of the store until a provisional table issued the same write id.
 absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
                                       const TableSurvey& survey,
                                       const TableRow& table,
-                                      Watermarks& watermarks) {
-  SKEP_ASSIGN_OR_RETURN(const Watermarks::Stamps stamps, watermarks.ReadStamps(table));
+                                      const Stamps& stamps) {
   if (stamps.empty() || IsReplica(table)) return absl::OkStatus();
   std::vector<std::pair<std::string, int64_t>> suspects;
   for (const auto& [partition, found] : survey) {
@@ -163,7 +167,13 @@ absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
     const auto& [path, write_id] = suspects[i];
     const Watermarks::Stamp& stamp = std::prev(stamps.upper_bound(write_id))->second;
     SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, stamp.time));
-    return is_older ? WriteIdUsedTwice(table, path, write_id, stamp) : absl::OkStatus();
+    if (!is_older) return absl::OkStatus();
+    const std::string why = fmt::format(
+        "was there before this server issued write id {} (if only the files' times are wrong, "
+        "remove {})",
+        write_id,
+        Printable(stamp.path));
+    return AheadOfStore(table, path, why, stamps);
   });
 }
 
@@ -250,9 +260,14 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
   if (survey.ok()) {
     SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
     const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
-    SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view.table, view.txns, highest_txn));
-    if (watermarks != nullptr && target.suspended_at && target.partition_levels > 0)
-      error = CheckProvisionalWriteIds(fs, *survey, view.table, *watermarks);
+    const bool may_have_stamps =
+        watermarks != nullptr && target.suspended_at && target.partition_levels > 0;
+    const absl::StatusOr<Stamps> stamps =
+        may_have_stamps ? watermarks->ReadStamps(view.table) : Stamps();
+    SKEP_RETURN_IF_ERROR(
+        CheckNotAhead(fs, *survey, view.table, view.txns, highest_txn, stamps.value_or(Stamps())));
+    error =
+        stamps.ok() ? CheckProvisionalWriteIds(fs, *survey, view.table, *stamps) : stamps.status();
     if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
   }
   // A table that has passed once stays in service. So does one that only its clients may list.

@@ -217,6 +217,15 @@ TEST_F(ProvisionalTableTest, APartitionIsCheckedBeforeItsFirstUse) {
   EXPECT_FALSE(is_met({table_}));
 }
 
+TEST_F(ProvisionalTableTest, TheErrorForALaterIdAlsoWarnsOfTheReusedOne) {
+  WriteDelta("k=2", WriteId(4));
+  WriteDelta("k=2", WriteId(5));
+  Restart();
+  Write(/*commits=*/false);
+  FinishCheck();
+  EXPECT_THAT(MessageOf(Suspension()), ::testing::HasSubstr("has issued write ids from 4 since"));
+}
+
 TEST_F(ProvisionalTableTest, CompactionWaitsForTheCheck) {
   world_.InsertOne("p", "k=1");
   const CompactionId id = world_.Enqueue("p", "k=1", CompactionType::kMajor);
