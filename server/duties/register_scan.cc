@@ -225,20 +225,23 @@ class Scan {
       directories.resize(kMaxShown);
       directories.push_back(fmt::format("and {} more", count - kMaxShown));
     }
-    const std::string was_aborted = fmt::format(
-        "was aborted in the table that was there (such ids are in {}; if another system "
-        "committed some of those, move out the others and use the second list)",
-        JoinText(directories, ", "));
+    std::string places;
+    if (!directories.empty()) {
+      places = fmt::format(
+          ". The aborted ids have the directories {}. If another system committed any of them, "
+          "move out the uncommitted directories and use the second list",
+          JoinText(directories, ", "));
+    }
     const auto list = [&](const IdSet& ids) {
       return FormatWriteIdList({.table = request_.name, .ids = {high, {}, ids}});
     };
     return MakeError(
         ErrorReason::kInvalidRequest,
-        fmt::format("{} has files of write id {}, which {}; register it with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit",
+        fmt::format("{} has files of write id {}, which {}; register it with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit{}",
                     Printable(request_.location),
                     (aborted.empty() ? unfinished : aborted).intervals().front().first,
-                    aborted.empty() ? "its writer did not finish" : was_aborted,
-                    list(aborted.With(unfinished)), list({})),
+                    aborted.empty() ? "its writer did not finish" : "was aborted in the table that was there",
+                    list(aborted.With(unfinished)), list({}), places),
         {{"field", "valid_write_ids"}, {"path", request_.location}});
   }
 

@@ -36,10 +36,9 @@ std::string AdviceOnReusedIds(const Stamps& stamps) {
                     absl::FormatTime(absl::FromChrono(stamp.time), absl::UTCTimeZone())));
   }
   return fmt::format(
-      ". This server has issued write ids {}, which another system may have used before. If "
-      "`register` reports such an id as aborted, "
-      "move out any of its directories written at or after that time, and count it as committed in "
-      "--write-ids",
+      ". This server has issued write ids {}; note that time. Another system may have used them "
+      "earlier. If `register` reports such an id as aborted, move out any of its directories "
+      "written at or after that time, and count it as committed in --write-ids",
       JoinText(ranges, " and "));
 }
 
@@ -49,17 +48,16 @@ absl::Status AheadOfStore(const TableRow& table,
                           const Stamps& stamps) {
   return MakeError(
       ErrorReason::kTableAheadOfStore,
-      fmt::format(
-          "{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. "
-          "If the directory does not belong to the table, move it out. If there is a newer "
-          "store, start skepd on that. Otherwise save the output of SHOW CREATE TABLE, run "
-          "`skepctl drop table {0}` "
-          "(the files stay), and run `skepctl register table {0} {3}` with that file as --ddl{4}",
-          table.name.ToString(),
-          Printable(path),
-          why,
-          Printable(table.location),
-          AdviceOnReusedIds(stamps)),
+      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. If "
+                  "the directory does not belong to the table, move it out. If there is a newer "
+                  "store, start skepd on that. Otherwise save the output of SHOW CREATE TABLE to "
+                  "FILE, run `skepctl drop table {0}` (the files stay), and run `skepctl register "
+                  "table {0} {3} --ddl FILE`{4}",
+                  table.name.ToString(),
+                  Printable(path),
+                  why,
+                  Printable(table.location),
+                  AdviceOnReusedIds(stamps)),
       {{"table", table.name.ToString()}, {"path", path}});
 }
 
