@@ -33,7 +33,7 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kShuttingDown:
     case ErrorReason::kOverloaded:
     case ErrorReason::kTooManyOpenTxns:
-      return absl::StrContains(status.message(), "try again") ? "" : "Try again in a moment.";
+      return "Try again in a moment.";
     case ErrorReason::kCorruptStore:
     case ErrorReason::kCorruptFile:
       if (IsChecksumMismatch(status)) return "Nothing was changed.";  // its message has the advice
@@ -48,8 +48,9 @@ std::string_view Remedy(const absl::Status& status) {
   }
 }
 
-// The command that a remedy names, where the message names it already.
+// Whether the message already advises the remedy's retry or command.
 bool SaysIt(std::string_view message, std::string_view remedy) {
+  if (remedy.starts_with("Try again")) return message.find("try again") != std::string_view::npos;
   const size_t at = remedy.find("skepctl ");
   if (at == std::string_view::npos) return false;
   const std::string_view command = remedy.substr(at);
