@@ -23,13 +23,7 @@ absl::Status Refuse(std::string_view field,
 }
 
 std::string SomeIds(const std::vector<int64_t>& ids) {
-  constexpr size_t kShown = 5;
-  std::string text;
-  for (size_t i = 0; i < std::min(ids.size(), kShown); ++i) {
-    text += (i == 0 ? "" : ", ") + std::to_string(ids[i]);
-  }
-  if (ids.size() > kShown) text += fmt::format(" and {} more", ids.size() - kShown);
-  return text;
+  return ListFirst(Transformed(ids, [](int64_t id) { return std::to_string(id); }), 5);
 }
 
 // Calls visit(path in the table, directory, listing) for each base and delta directory until one
@@ -94,6 +88,11 @@ absl::Status CheckUnambiguous(const std::string& path,
 }
 
 }  // namespace
+
+std::string ListFirst(const std::vector<std::string>& items, size_t limit) {
+  if (items.size() <= limit) return JoinText(items, ", ");
+  return fmt::format("{} and {} more", JoinText({items.data(), limit}, ", "), items.size() - limit);
+}
 
 std::string PathInTable(const std::string& partition, const std::string& name) {
   return partition.empty() ? name : partition + "/" + name;

@@ -24,6 +24,9 @@ using TableListings = std::vector<std::pair<std::string, acid::Listing>>;
 // "k=v/delta_0000001_0000001_0000"
 std::string PathInTable(const std::string& partition, const std::string& name);
 
+// "a, b and 3 more"
+std::string ListFirst(const std::vector<std::string>& items, size_t limit);
+
 struct AdoptedWriteIds {
   ValidIds ids;  // high = max(disk, HIGH); aborted as in LIST
   bool from_list = false;

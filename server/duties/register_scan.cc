@@ -220,17 +220,12 @@ class Scan {
     std::vector<std::string> directories;
     const IdSet aborted = FindKnownAborts(directories);
     if (aborted.empty() && unfinished.empty()) return absl::OkStatus();
-    constexpr size_t kMaxShown = 10;
-    if (const size_t count = directories.size(); count > kMaxShown) {
-      directories.resize(kMaxShown);
-      directories.push_back(fmt::format("and {} more", count - kMaxShown));
-    }
     std::string places;
     if (!directories.empty()) {
       places = fmt::format(
           ". The aborted ids have the directories {}. If another system committed any of them, "
           "move out the uncommitted directories and use the second list",
-          JoinText(directories, ", "));
+          ListFirst(directories, 10));
     }
     const auto list = [&](const IdSet& ids) {
       return FormatWriteIdList({.table = request_.name, .ids = {high, {}, ids}});
