@@ -42,6 +42,7 @@ v1::BeginTransactionRequest FusedRequest(const v1::OpenTransactionsRequest& open
   request.set_no_wait(options.lock_options.wait.count() == 0);
   for (const TableName& table : options.writes) wire::ToProto(table, request.add_write_tables());
   for (const TableName& table : options.reads) wire::ToProto(table, request.add_read_tables());
+  request.set_declares_partitions(!options.writes.empty());
   request.set_names_all(!options.reads.empty());
   request.set_checks_files(!options.reads.empty());
   request.set_with_snapshot(!options.reads.empty());
@@ -141,6 +142,7 @@ absl::StatusOr<RemoteTransaction::Batch> RemoteTransaction::BeginBatch(
   }
   const TableInfo& table = *found;
   v1::AllocateWriteIdsRequest request;
+  request.set_declares_partitions(true);
   wire::ToProto(table.name, request.mutable_table());
   for (const auto& txn : batch) request.add_txn_ids(txn->id().value());
   absl::StatusOr<v1::AllocateWriteIdsResponse> answer = session->Call(std::move(request));

@@ -112,6 +112,7 @@ absl::StatusOr<WriteId> RemoteTransaction::AllocateWriteId(const TableName& name
     if (auto known = write_ids_.find(name); known != write_ids_.end()) return known->second;
   }
   v1::AllocateWriteIdsRequest request;
+  request.set_declares_partitions(true);
   wire::ToProto(name, request.mutable_table());
   request.add_txn_ids(id().value());
   SKEP_ASSIGN_OR_RETURN(v1::AllocateWriteIdsResponse answer, Call(std::move(request)));

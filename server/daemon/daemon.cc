@@ -119,8 +119,10 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
           .roots = settings_.warehouse.roots,
           .store_id = facts_.store_id,
           .many_partitions = checks.many_partitions,
-          .is_restored = !backend_.UnreviewedRestore().empty()},
+          .is_restored = !backend_.UnreviewedRestore().empty(),
+          .started = started_},
       ExecutorFor("marks"),
+      clock_,
       fs_);
   checks.watermarks = watermarks_.get();
   server_->core().OnEvents([this](const auto& events) {

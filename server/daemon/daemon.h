@@ -132,6 +132,7 @@ class Daemon {
   std::string successor_ ABSL_GUARDED_BY(successor_mutex_);
   bool resigned_ ABSL_GUARDED_BY(successor_mutex_) = false;
   SystemClock clock_;
+  const MonoTime started_ = clock_.MonoNow();
   fs::UriFileSystem unconfined_fs_;
   fs::ConfinedFileSystem confined_fs_{unconfined_fs_,
                                       [roots = settings_.warehouse.roots] { return roots; }};

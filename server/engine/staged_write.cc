@@ -42,15 +42,17 @@ struct StagedWrite {
 
 absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
   StagedWrite write;
-  SKEP_RETURN_IF_ERROR(call.InLoop([&](state::State& state,
-                                       state::Now now,
-                                       state::Unit& unit) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(write.table, state.catalog().GetTable(call.table, call.txn, now, unit));
-    SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(write.table.row));
-    SKEP_ASSIGN_OR_RETURN(const auto given, state.Allocate({call.table, {call.txn}}, now, unit));
-    write.write_id = given.ids.at(0).second;
-    return call.CheckNotStale(LockKind::kExclWrite, state, now, unit);
-  }));
+  SKEP_RETURN_IF_ERROR(
+      call.InLoop([&](state::State& state, state::Now now, state::Unit& unit) -> absl::Status {
+        SKEP_ASSIGN_OR_RETURN(write.table,
+                              state.catalog().GetTable(call.table, call.txn, now, unit));
+        SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(write.table.row));
+        const state::AllocateWriteIds command{
+            .table = call.table, .txns = {call.txn}, .declares_partitions = true};
+        SKEP_ASSIGN_OR_RETURN(const auto given, state.Allocate(command, now, unit));
+        write.write_id = given.ids.at(0).second;
+        return call.CheckNotStale(LockKind::kExclWrite, state, now, unit);
+      }));
   const std::string& location = write.table.row.location;
   SKEP_RETURN_IF_ERROR(
       table::MissingIfNotFound(call.dependencies.fs.Stat(location).status(), location));

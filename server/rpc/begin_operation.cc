@@ -21,6 +21,7 @@ struct Plan {
   state::OpenTxns open;
   std::optional<state::AcquireLocks> locks;
   std::vector<TableName> write_tables;
+  bool declares_partitions = false;
   state::GetValidWriteIds lists;
   bool with_snapshot = false;
 
@@ -66,6 +67,7 @@ absl::StatusOr<PlanPtr> ReadPlan(const v1::BeginTransactionRequest& request) {
   }
   SKEP_RETURN_IF_ERROR(ReadTables(request.write_tables(), "write_tables", &plan->write_tables));
   SKEP_RETURN_IF_ERROR(ReadTables(request.read_tables(), "read_tables", &plan->lists.tables));
+  plan->declares_partitions = request.declares_partitions();
   plan->lists.names_all = request.names_all();
   plan->lists.checks_files = request.checks_files();
   plan->with_snapshot = request.with_snapshot();
@@ -82,7 +84,7 @@ absl::Status TakeSnapshot(Plan& plan, state::State& state, state::Now now, state
 absl::Status Allocate(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
   for (const TableName& table : plan.write_tables) {
     SKEP_ASSIGN_OR_RETURN(const state::AllocatedWriteIds allocated,
-                          state.Allocate({table, {plan.txn}}, now, unit));
+                          state.Allocate({table, {plan.txn}, {}, plan.declares_partitions}, now, unit));
     wire::ToProto(allocated, plan.response.add_write_ids());
   }
   return absl::OkStatus();

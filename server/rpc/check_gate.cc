@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -48,30 +49,33 @@ struct Needs {
     if (by_partition) all.back().partitions.emplace();
     return table;
   }
-  const TableRow* AddWrite(const v1::TableName& given) {
-    const TableRow* const table = Add(given, /*by_partition=*/true);
-    if (table != nullptr) all.back().writes = true;
+  const TableRow* AddWrite(const v1::TableName& given, bool by_partition = true) {
+    const TableRow* const table = Add(given, by_partition);
+    if (table != nullptr) all.back().use = CheckNeed::Use::kNewWrite;
     return table;
   }
-  // For the table that was added last.
+  // For the table that was added last. The writer may choose a directory in another spelling.
   void AddPartition(const TableRow& table, const std::string& given) {
     const absl::StatusOr<std::string> name = state::CanonicalPartition(table, given);
-    if (auto& partitions = all.back().partitions; partitions && name.ok())
-      partitions->push_back(*name);
+    auto& partitions = all.back().partitions;
+    if (!partitions || !name.ok()) return;
+    partitions->push_back(*name);
+    std::ranges::move(state.catalog().OtherSpellings(table.id, *name),
+                      std::back_inserter(*partitions));
   }
 
   template <class Request>
   void Of(const Request& request) {
     Add(request.table());
   }
-  void Of(const v1::AllocateWriteIdsRequest& request) { AddWrite(request.table()); }
+  void Of(const v1::AllocateWriteIdsRequest& request) {
+    AddWrite(request.table(), request.declares_partitions());
+  }
   void Of(const v1::BeginWriteRequest& request) { AddWrite(request.table()); }
   void Of(const v1::AddPartitionsRequest& request) {
     const TableRow* const table = AddWrite(request.table());
     if (table == nullptr) return;
-    // A write from before the start goes on without the check.
-    if (state::ProgressOf(state::IgnoreProvisional(state.files().CheckNotSuspended(table->id))))
-      return all.pop_back();
+    all.back().use = CheckNeed::Use::kOngoingWrite;
     for (const std::string& name : request.partitions()) AddPartition(*table, name);
   }
   void Of(const v1::FinishWriteRequest& request) {
@@ -88,7 +92,7 @@ struct Needs {
     all.back().partitions.emplace(request.partitions().begin(), request.partitions().end());
   }
   void Of(const v1::BeginTransactionRequest& request) {
-    for (const auto& table : request.write_tables()) AddWrite(table);
+    for (const auto& table : request.write_tables()) AddWrite(table, request.declares_partitions());
     for (const auto& table : request.read_tables()) Add(table, request.checks_files());
   }
   void Of(const v1::GetValidWriteIdsRequest& request) {

@@ -192,6 +192,7 @@ struct AllocateWriteIds {
   std::vector<TxnId> txns;
   // Who has one of these gets another one; the old one is aborted, never void.
   std::vector<WriteId> replace = {};
+  bool declares_partitions = false;  // if not, a provisional table is refused
 };
 // Write ids as another server gave them out, for those that stand for its transactions (WID-10).
 struct ReplicateWriteIds {

@@ -14,16 +14,14 @@
 namespace skep::state {
 namespace {
 
-// In the order of CheckProgress. Released clients wait only for "pending" and "partial".
-constexpr std::array<std::string_view, 4> kProgressNames = {
-    "pending", "partial", "partial", "failed"};
+// In the order of CheckProgress.
+constexpr std::array<std::string_view, 3> kProgressNames = {"pending", "partial", "failed"};
 
 }  // namespace
 
 absl::Status MarkUnchecked(const absl::Status& error, TableId table, CheckProgress progress) {
   ErrorMetadata metadata = MetadataOf(error);
   metadata["check"] = kProgressNames.at(static_cast<size_t>(progress));
-  if (progress == CheckProgress::kProvisional) metadata["provisional"] = "true";
   metadata["tableId"] = table.ToString();
   return MakeError(ReasonOf(error), MessageOf(error), std::move(metadata));
 }
@@ -40,15 +38,19 @@ absl::Status NotChecked(TableId table,
       MakeError(ErrorReason::kStoreBusy, message, {{"table", name.ToString()}}), table, progress);
 }
 
-absl::Status IgnoreProvisional(const absl::Status& suspension) {
-  return ProgressOf(suspension) == CheckProgress::kProvisional ? absl::OkStatus() : suspension;
+absl::Status MarkProvisional(const absl::Status& suspension) {
+  ErrorMetadata metadata = MetadataOf(suspension);
+  metadata["provisional"] = "true";
+  return MakeError(ReasonOf(suspension), MessageOf(suspension), std::move(metadata));
+}
+
+bool IsProvisional(const absl::Status& suspension) {
+  return !suspension.ok() && MetadataOf(suspension).contains("provisional");
 }
 
 std::optional<CheckProgress> ProgressOf(const absl::Status& status) {
   if (status.ok()) return std::nullopt;
-  ErrorMetadata metadata = MetadataOf(status);
-  if (metadata.contains("provisional")) return CheckProgress::kProvisional;
-  const auto* const found = std::ranges::find(kProgressNames, metadata["check"]);
+  const auto* const found = std::ranges::find(kProgressNames, MetadataOf(status)["check"]);
   if (found == kProgressNames.end()) return std::nullopt;
   return static_cast<CheckProgress>(found - kProgressNames.begin());
 }

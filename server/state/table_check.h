@@ -16,9 +16,6 @@ enum class CheckProgress {
   kPending,
   // Only partitions that the store knows are left, and each may be read once it has been checked.
   kPartial,
-  // Its watermark agrees with the store, so write ids are issued. Each partition may be read and
-  // written once it has been checked.
-  kProvisional,
   kFailed,  // the directories could not be listed
 };
 
@@ -30,8 +27,10 @@ absl::Status NotChecked(TableId table,
                         CheckProgress progress,
                         const absl::Status& cause = absl::OkStatus());
 
-// What `suspension` means for a call that names its partitions before it uses them.
-absl::Status IgnoreProvisional(const absl::Status& suspension);
+// Marks the suspension of a table whose watermark agrees with the store. A writer that declares
+// each partition before it writes there gets a write id of such a table.
+absl::Status MarkProvisional(const absl::Status& suspension);
+bool IsProvisional(const absl::Status& suspension);
 
 // Both are unset for any other status.
 std::optional<CheckProgress> ProgressOf(const absl::Status& status);

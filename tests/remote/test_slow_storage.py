@@ -4,9 +4,10 @@ import shutil
 import signal
 import subprocess
 import threading
+import time
 
 from harness import SKEPCTL, times_out, wait_for
-from mock_s3 import MockS3
+from mock_s3 import MockS3, s3_error
 from mock_server import Reply, Serve
 from remote_harness import FaultTest
 from warehouses import Warehouse, path_of, warehouse_on_mock_s3
@@ -66,6 +67,13 @@ class ChecksOnDemand(SlowStorageTest):
         released.set()
         wait_for(lambda: self.try_ctl("read", ahead).returncode == 0, "the sweeper")
 
+    def test_a_daemon_that_is_denied_the_markers_serves_partitioned_tables(self) -> None:
+        self.ctl("sql", "CREATE TABLE parted (k int) PARTITIONED BY (p int); INSERT INTO parted VALUES (1, 1)")
+        self.stop_daemon()
+        self.server.inject("skep-warehouse", lambda _: s3_error(403, "AccessDenied"), times=10**6)
+        self.start_daemon()
+        self.assertEqual(self.keys("default.parted"), [1])
+
 
 class Queries(SlowStorageTest):
     def test_partitions_are_opened_together_and_each_file_once(self) -> None:
@@ -92,12 +100,53 @@ class LargeTable(SlowStorageTest):
         self.kill_at_watermark(location, 1)
         return table, location
 
-    def test_a_foreign_delta_survives_an_aborted_write_with_its_id(self) -> None:
-        self.ctl("sql", "CREATE TABLE other (k int); INSERT INTO other VALUES (1); INSERT INTO other VALUES (20)")
-        table, location = self.create_and_kill("shared")
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        subprocess.run([SKEPCTL, "sql", "-q", "CREATE TABLE other (k int); INSERT INTO other VALUES (1); INSERT INTO other VALUES (20)"],
+                       env=cls.env, check=True)
+
+    def add_foreign_delta(self, partition: str) -> None:
+        """Writes it early in a second, so that the daemon can start within the same one."""
+        time.sleep(-time.time() % 1)
         with self.server.lock:
-            self.server.objects.update({key.replace("/other/", "/shared/p=5/"): (data, written - 60)
-                                        for key, (data, written) in self.server.objects.items() if "/other/delta_0000002" in key})
+            self.server.objects.update({key.replace("/other/", f"/{partition}/"): (data, time.time())
+                                        for key, (data, _) in self.server.objects.items() if "/other/delta_0000002" in key})
+
+    def test_only_a_read_waits_for_the_partitions_that_the_store_does_not_know(self) -> None:
+        table, _ = self.create_and_kill("grown")
+        self.add_foreign_delta("grown/p=new")
+        _, released = self.stall_all("prefix=.*/grown/p=new/(&|$)")
+        self.start_daemon()
+        self.ctl("sql", f"INSERT INTO {table} VALUES (8, '1')")
+        read = ("sql", f"SELECT k FROM {table} WHERE p = 'new'")
+        times_out(self.try_ctl, "has not been checked", *read)
+        released.set()
+        self.fails("TABLE_AHEAD_OF_STORE", *read)
+        self.ctl("drop", "table", table, "--yes")
+
+    def test_a_check_that_is_denied_the_times_does_not_pass(self) -> None:
+        table, location = self.create_and_kill("denied")
+        self.add_foreign_delta("denied/p=5")
+        self.stall_all("prefix=.*/denied/p=999/(&|$)")
+        self.start_daemon()
+        self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (8, '1'); ROLLBACK")
+        self.kill_at_watermark(location, 2)
+        read = ("sql", f"SELECT k FROM {table} WHERE p = '5'")
+        for pattern in ("prefix=.*-unchecked/", "/denied/p=5/delta"):
+            self.server.faults.clear()
+            self.server.inject(pattern, lambda _: s3_error(403, "AccessDenied"), times=10**6)
+            self.start_daemon()
+            self.fails("let skepd read that path", *read)
+            self.daemon.stop(signal.SIGKILL)
+        self.server.faults.clear()
+        self.start_daemon()
+        self.fails("TABLE_AHEAD_OF_STORE", *read)
+        self.ctl("drop", "table", table, "--yes")
+
+    def test_a_foreign_delta_survives_an_aborted_write_with_its_id(self) -> None:
+        table, location = self.create_and_kill("shared")
+        self.add_foreign_delta("shared/p=5")
         _, released = self.stall_all("prefix=.*/shared/p=999/(&|$)")
         self.start_daemon()
         self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (8, '1'); ROLLBACK; INSERT INTO {table} VALUES (100, '0')")

@@ -177,7 +177,10 @@ void Sweeper::Judge(bool in_service) {
     absl::Status linked = CheckLinks(*links_, target, *survey);
     if (!linked.ok()) suspension = std::move(linked);
   }
-  resumed_ |= was_suspended && suspension.ok();
+  if (was_suspended && suspension.ok()) {
+    resumed_ = true;
+    if (options_.watermarks != nullptr) options_.watermarks->StopAdmitting(target.id);
+  }
   if (!survey.ok() || !suspension.ok()) return Conclude();
   Audit();
 }

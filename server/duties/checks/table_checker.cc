@@ -16,9 +16,17 @@ std::optional<CheckProgress> ProgressIn(const state::State& state, TableId table
   return state::ProgressOf(state.files().CheckNotSuspended(table));
 }
 
-bool IsMetByPartition(const CheckNeed& need, std::optional<CheckProgress> progress) {
-  return need.partitions && (progress == CheckProgress::kProvisional ||
-                             (progress == CheckProgress::kPartial && !need.writes));
+bool IsMetByPartition(const CheckNeed& need, const absl::Status& suspension) {
+  const std::optional<CheckProgress> progress = state::ProgressOf(suspension);
+  if (!need.partitions || !progress) return false;
+  if (need.use == CheckNeed::Use::kRead) return progress == CheckProgress::kPartial;
+  return need.use == CheckNeed::Use::kOngoingWrite || state::IsProvisional(suspension);
+}
+
+// By the time of a read, the partitions that the store does not know have been checked.
+bool MustBeListed(const state::State& state, const CheckNeed& need, const std::string& partition) {
+  return need.use != CheckNeed::Use::kRead ||
+         state.catalog().HasPartition(state.catalog().FindTable(need.table)->name, partition);
 }
 
 void WakeAll(std::vector<std::weak_ptr<TableChecker::Waiter>>& waiters) {
@@ -56,15 +64,14 @@ bool TableChecker::IsFinished(const state::State& state) {
 
 absl::Status TableChecker::Verdict(const state::State& state, const CheckNeed& need) const {
   const auto entry = tables_.find(need.table);
-  const TableRow* const table = state.catalog().FindTable(need.table);
-  if (entry == tables_.end() || table == nullptr) return absl::OkStatus();
+  if (entry == tables_.end() || state.catalog().FindTable(need.table) == nullptr)
+    return absl::OkStatus();
   absl::Status suspension = state.files().CheckNotSuspended(need.table);
-  if (!IsMetByPartition(need, state::ProgressOf(suspension))) return suspension;
+  if (!IsMetByPartition(need, suspension)) return suspension;
   const auto has_passed = [&](const std::string& partition) {
     const auto asked = entry->second.asked.find(partition);
-    return asked != entry->second.asked.end()
-               ? asked->second
-               : !need.writes && !state.catalog().HasPartition(table->name, partition);
+    return asked != entry->second.asked.end() ? asked->second
+                                              : !MustBeListed(state, need, partition);
   };
   return std::ranges::all_of(*need.partitions, has_passed) ? absl::OkStatus() : suspension;
 }
@@ -83,7 +90,9 @@ void TableChecker::Begin(const state::State& state, TableId table) {
     if (is_large && options_.watermarks != nullptr &&
         options_.watermarks->Admit(row, highest_txn)) {
       InLoop(target.id, [this, target](state::State& now) {
-        Report(now, target.id, NotChecked(target.id, target.name, CheckProgress::kProvisional));
+        Report(now,
+               target.id,
+               state::MarkProvisional(NotChecked(target.id, target.name, CheckProgress::kPending)));
       });
     }
     Descend(target, 0, {""});
@@ -94,15 +103,14 @@ bool TableChecker::Await(const state::State& state,
                          const CheckNeed& need,
                          std::weak_ptr<Waiter> waiter) {
   const auto found = tables_.find(need.table);
-  const std::optional<CheckProgress> progress = ProgressIn(state, need.table);
-  if (stopped_ || found == tables_.end() || !found->second.running || !progress) return false;
+  if (stopped_ || found == tables_.end() || !found->second.running ||
+      !ProgressIn(state, need.table))
+    return false;
   Entry& entry = found->second;
-  if (IsMetByPartition(need, progress)) {
-    const TableName& name = state.catalog().FindTable(need.table)->name;
+  if (IsMetByPartition(need, state.files().CheckNotSuspended(need.table))) {
     std::vector<std::string> added;
     for (const std::string& partition : *need.partitions) {
-      if ((need.writes || state.catalog().HasPartition(name, partition)) &&
-          entry.asked.emplace(partition, false).second)
+      if (MustBeListed(state, need, partition) && entry.asked.emplace(partition, false).second)
         added.push_back(partition);
     }
     if (!added.empty()) CheckAsked(state, need.table, std::move(added));
@@ -168,8 +176,10 @@ void TableChecker::CheckLeaves(const state::State& state,
         [this, target, known = std::move(known)](state::State& now,
                                                  const absl::Status& verdict) mutable {
           if (!verdict.ok()) return Concluding(target.id)(now, verdict);
-          if (ProgressIn(now, target.id) != CheckProgress::kProvisional)
-            Report(now, target.id, NotChecked(target.id, target.name, CheckProgress::kPartial));
+          absl::Status partial = NotChecked(target.id, target.name, CheckProgress::kPartial);
+          if (state::IsProvisional(now.files().CheckNotSuspended(target.id)))
+            partial = state::MarkProvisional(partial);
+          Report(now, target.id, partial);
           Check(target, std::move(known), Concluding(target.id));
         });
 }

@@ -18,12 +18,18 @@ namespace skep::duties {
 
 // What a call must have checked before it uses a table.
 struct CheckNeed {
+  enum class Use {
+    kRead,
+    // Needs the whole table unless it is provisional, because any partition may hold the next id.
+    kNewWrite,
+    kOngoingWrite,  // has its write id, which a provisional table may have issued before the start
+  };
+
   TableId table;
-  // Set by a caller that names each partition before it uses it. Unset: the whole table.
+  // Set by a caller that names each partition before it uses it. Unset: the whole table. A writer's
+  // partitions may be new, so the caller must have validated their names.
   std::optional<std::vector<std::string>> partitions = std::nullopt;
-  // Unless the table is provisional, a writer needs all of it, because any partition may hold the
-  // next write id. Its partitions may be new, so the caller must have validated their names.
-  bool writes = false;
+  Use use = Use::kRead;
 };
 
 // Checks a table against the store (table_survey.h) when it is first used after a start. The

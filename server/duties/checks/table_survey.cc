@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/for_each.h"
@@ -49,8 +50,8 @@ absl::Status AheadOfStore(const TableRow& table,
   return MakeError(
       ErrorReason::kTableAheadOfStore,
       fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. If "
-                  "the directory does not belong to the table, move it out. If there is a newer "
-                  "store, start skepd on that. Otherwise save the output of SHOW CREATE TABLE to "
+                  "there is a newer store, start skepd on that. If the directory does not belong "
+                  "to the table, move it out. Otherwise save the output of SHOW CREATE TABLE to "
                   "FILE, run `skepctl drop table {0}` (the files stay), and run `skepctl register "
                   "table {0} {3} --ddl FILE`{4}",
                   table.name.ToString(),
@@ -127,17 +128,15 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
   const bool has_rename = !fs::IsObjectStore(dir);
   std::vector<std::string> paths;
   if (has_rename) paths.push_back(dir);
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
-  for (const fs::DirEntry& entry : entries) {
-    const std::string path = fs::JoinPath(dir, entry.name);
-    if (has_rename && (kind != TableKind::kFullAcid || !entry.name.starts_with("bucket_")))
-      continue;
-    if (entry.kind != fs::EntryKind::kDirectory) {
-      paths.push_back(path);
-    } else if (auto inside = WasWrittenBefore(fs, path, kind, time); inside.value_or(true)) {
-      return inside;
-    }
-  }
+  const auto visit = [&](fs::TreeEntry& entry) {
+    entry.skip = has_rename && (kind != TableKind::kFullAcid || !entry.name.starts_with("bucket_"));
+    if (!entry.skip && entry.kind != fs::EntryKind::kDirectory) paths.push_back(entry.path);
+    return absl::OkStatus();
+  };
+  const auto on_failure = [](const absl::Status& error, const std::string&) {
+    return fs::IgnoreNotFound(error);
+  };
+  SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, dir, visit, on_failure));
   for (const std::string& path : paths) {
     const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
     SKEP_RETURN_IF_ERROR(fs::IgnoreNotFound(info.status()));
@@ -271,8 +270,16 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
   // A table that has passed once stays in service. So does one that only its clients may list.
   const bool refused = ReasonOf(error) == ErrorReason::kStorageUnreadable &&
                        fs::FaultOf(error) != fs::StorageFault::kUnreachable;
-  if (!target.suspended_at || refused) return absl::OkStatus();
+  if (!target.suspended_at || (refused && !survey.ok())) return absl::OkStatus();
   constexpr auto kFailed = state::CheckProgress::kFailed;
+  if (refused) {
+    const std::string message =
+        fmt::format("{} cannot be checked against the store ({}); let skepd read that path",
+                    target.name.ToString(),
+                    MessageOf(error));
+    return MarkUnchecked(
+        MakeError(ReasonOf(error), message, MetadataOf(error)), target.id, kFailed);
+  }
   if (!absl::IsNotFound(survey.status())) return NotChecked(target.id, target.name, kFailed, error);
   const absl::Status missing = table::MalformedError(
       target.location,

@@ -13,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 
@@ -95,7 +96,8 @@ void Watermarks::Update(const state::State& state, TableId table, bool changed) 
     kept_.erase(old);
   }
   if (path.empty()) return;
-  const absl::Status suspension = state::IgnoreProvisional(state.files().CheckNotSuspended(table));
+  absl::Status suspension = state.files().CheckNotSuspended(table);
+  if (state::IsProvisional(suspension)) suspension = absl::OkStatus();
   if (state::ProgressOf(suspension) || fs::IsUnrecognizedRoot(suspension)) return;
   const auto [kept, is_new] = kept_.try_emplace(table, Kept{path});
   if (std::exchange(kept->second.in_service, suspension.ok()) == suspension.ok() && !is_new &&
@@ -147,14 +149,37 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
 }
 
+absl::Status Watermarks::WriteStamp(const std::string& dir, WriteId first) const {
+  const std::string path = fs::JoinPath(dir, first.ToString());
+  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(path));
+  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
+  // Some storage, such as S3, keeps whole seconds, and files from before the start must be older.
+  clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
+  return fs::WriteSmallFile(fs_, path, "");
+}
+
 bool Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
   if (options_.is_restored || !Agrees(table, highest_txn)) return false;
   const std::string dir = PathOf(table).append(kStampDirSuffix);
-  const absl::Status stamped =
-      ReplaceSmallFile(fs_, fs::JoinPath(dir, table.next_write_id.ToString()), "");
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (passed_.contains(table.id)) return false;
+    admitting_.insert(table.id);
+  }
+  const absl::Status stamped = WriteStamp(dir, table.next_write_id);
   const absl::MutexLock lock(&mutex_);
+  admitting_.erase(table.id);
   stamp_dirs_[table.id] = dir;
   return stamped.ok();
+}
+
+void Watermarks::StopAdmitting(TableId table) {
+  const auto is_done = [&] {
+    mutex_.AssertReaderHeld();
+    return !admitting_.contains(table);
+  };
+  const absl::MutexLock lock(&mutex_, absl::Condition(&is_done));
+  passed_.insert(table);
 }
 
 absl::StatusOr<Watermarks::Stamps> Watermarks::ReadStamps(const TableRow& table) {
@@ -162,8 +187,17 @@ absl::StatusOr<Watermarks::Stamps> Watermarks::ReadStamps(const TableRow& table)
   std::string dir = PathOf(table);
   if (dir.empty()) return stamps;
   dir += kStampDirSuffix;
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs_, dir));
-  for (const fs::DirEntry& entry : entries) {
+  const auto entries = fs::ListOrEmpty(fs_, dir);
+  if (!entries.ok()) {
+    // A server that is shut out of the root's markers keeps no watermarks there.
+    const std::string markers = fs::ParentPath(fs::ParentPath(dir));
+    const bool is_shut_out = fs::FaultOf(entries.status()) == fs::StorageFault::kDenied &&
+                             fs::FaultOf(fs_.List(markers).status()) == fs::StorageFault::kDenied;
+    const absl::MutexLock lock(&mutex_);
+    if (is_shut_out && !stamp_dirs_.contains(table.id)) return stamps;
+    return entries.status();
+  }
+  for (const fs::DirEntry& entry : *entries) {
     const std::optional<int64_t> first = ParseInt64(entry.name);
     if (!first || *first >= table.next_write_id.value()) continue;
     const std::string path = fs::JoinPath(dir, entry.name);
@@ -171,7 +205,7 @@ absl::StatusOr<Watermarks::Stamps> Watermarks::ReadStamps(const TableRow& table)
     stamps[*first] = {path, info.modified};
   }
   const absl::MutexLock lock(&mutex_);
-  if (!entries.empty()) stamp_dirs_[table.id] = dir;
+  if (!entries->empty()) stamp_dirs_[table.id] = dir;
   return stamps;
 }
 

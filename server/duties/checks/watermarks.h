@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 
 #include "server/state/events.h"
 #include "server/state/state.h"
+#include "storage/base/clock.h"
 #include "storage/base/executor.h"
 #include "storage/fs/file_system.h"
 
@@ -34,6 +36,7 @@ class Watermarks {
     uint64_t store_id = 0;
     size_t many_partitions = 0;  // a table with no more has no file
     bool is_restored = false;    // then no table is admitted
+    MonoTime started = {};       // when this server did
   };
   struct Stamp {
     std::string path;
@@ -42,8 +45,8 @@ class Watermarks {
   using Stamps = std::map<int64_t, Stamp>;  // by the first write id that was issued after each
 
   // The references must outlive this, which must outlive the tasks of the single-threaded executor.
-  Watermarks(Options options, Executor& executor, fs::FileSystem& fs)
-      : options_(std::move(options)), executor_(executor), fs_(fs) {}
+  Watermarks(Options options, Executor& executor, Clock& clock, fs::FileSystem& fs)
+      : options_(std::move(options)), executor_(executor), clock_(clock), fs_(fs) {}
 
   // On the loop's thread, after each write batch.
   void Note(const state::State& state, const std::vector<state::Event>& events);
@@ -53,8 +56,11 @@ class Watermarks {
   // The rest is thread-safe.
 
   // Whether the table may be used provisionally. If so, it has a new stamp. `highest_txn` is the
-  // store's at the start.
+  // store's at the start. Blocks until the server has run for a second.
   bool Admit(const TableRow& table, TxnId highest_txn);
+  // Waits for an Admit in progress, and refuses later ones. Must precede putting the table in
+  // service from another thread, because a late stamp would make this server's writes seem foreign.
+  void StopAdmitting(TableId table);
   // Includes those of earlier starts. Review removes them once the table has passed its check.
   absl::StatusOr<Stamps> ReadStamps(const TableRow& table);
   // Waits at most `limit` for the files to be written.
@@ -64,6 +70,7 @@ class Watermarks {
   // Empty for a table outside the roots.
   std::string PathOf(const TableRow& table) const;
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
+  absl::Status WriteStamp(const std::string& dir, WriteId first) const;
   void Update(const state::State& state, TableId table, bool changed);
   // Empty `contents` remove the file or directory.
   void Put(const std::string& path, std::string contents);
@@ -76,11 +83,14 @@ class Watermarks {
 
   const Options options_;
   Executor& executor_;
+  Clock& clock_;
   fs::FileSystem& fs_;
   std::map<TableId, Kept> kept_;  // used on the loop's thread
   absl::Mutex mutex_;
   std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
   std::map<TableId, std::string> stamp_dirs_ ABSL_GUARDED_BY(mutex_);
+  std::set<TableId> admitting_ ABSL_GUARDED_BY(mutex_);
+  std::set<TableId> passed_ ABSL_GUARDED_BY(mutex_);
   bool idle_ ABSL_GUARDED_BY(mutex_) = true;
   bool failing_ = false;  // used on the executor
 };

@@ -412,6 +412,7 @@ absl::StatusOr<state::AllocateWriteIds> FromProto(const v1::AllocateWriteIdsRequ
     SKEP_RETURN_IF_ERROR(CheckId(FieldOf("replace_write_ids", i), from.replace_write_ids(i)));
   }
   command.replace = ReadIds<WriteId>(from.replace_write_ids());
+  command.declares_partitions = from.declares_partitions();
   return command;
 }
 

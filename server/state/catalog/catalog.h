@@ -159,6 +159,8 @@ class Catalog {
                                                       Unit& unit);
   // Whether Partitions lists this one, in this spelling.
   bool HasPartition(const TableName& name, const std::string& partition) const;
+  // The table's partitions that have the same values under another name, as "k=05" for "k=5".
+  std::vector<std::string> OtherSpellings(TableId table, const std::string& partition) const;
   // For inspection and for decisions about compaction; pins nothing, so what it names may be
   // cleaned away. Errors: kNoSuchTable, also for a table that the open unit creates.
   absl::StatusOr<TableView> View(TableId table) const;

@@ -187,6 +187,10 @@ absl::StatusOr<std::vector<std::string>> Catalog::Partitions(const TableName& na
   return PartitionsAsOf(*impl_, as_of, after, limit);
 }
 
+std::vector<std::string> Catalog::OtherSpellings(TableId table, const std::string& partition) const {
+  return impl_->registry.OtherSpellings(table, partition);
+}
+
 bool Catalog::HasPartition(const TableName& name, const std::string& partition) const {
   const auto& registry = impl_->registry;
   const TableRow* table = registry.Find(name);

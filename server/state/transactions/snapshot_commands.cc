@@ -162,7 +162,7 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
     SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
     const absl::Status suspension = s.CheckNotSuspended(table->id);
     if (!command.checks_files || ProgressOf(suspension) != CheckProgress::kPartial)
-      SKEP_RETURN_IF_ERROR(command.checks_files ? IgnoreProvisional(suspension) : suspension);
+      SKEP_RETURN_IF_ERROR(suspension);
     if (!command.checks_files) SKEP_RETURN_IF_ERROR(s.CheckNotDamaged(table->id));
     if (!command.checks_files && IsInPlaceReplica(table->properties)) {
       return TableMayNot(name,

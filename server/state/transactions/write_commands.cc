@@ -42,7 +42,8 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "write to"));
-    SKEP_RETURN_IF_ERROR(IgnoreProvisional(s.CheckNotSuspended(row->id)));
+    const absl::Status suspension = s.CheckNotSuspended(row->id);
+    if (!command.declares_partitions || !IsProvisional(suspension)) SKEP_RETURN_IF_ERROR(suspension);
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {
       return TableMayNot(
           row->name, "write to", "it is read-only; unset its property skep.read.only");

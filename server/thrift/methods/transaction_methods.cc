@@ -9,7 +9,6 @@
 #include "proto/wire/snapshot_wire.h"
 #include "server/state/hive/hive_clients.h"
 #include "server/state/locations/locations.h"
-#include "server/state/table_check.h"
 #include "server/thrift/directories.h"
 #include "server/thrift/methods/lock_methods.h"
 #include "storage/base/status_macros.h"
@@ -190,20 +189,11 @@ void TransactionMethods::allocate_table_write_ids(hive::AllocateTableWriteIdsRes
   *request.mutable_table() =
       NameOf(given.dbName, given.tableName.substr(is_qualified ? given.dbName.size() + 1 : 0));
   request.mutable_txn_ids()->Add(given.txnIds.begin(), given.txnIds.end());
-  const TableName name = Check(wire::FromProto(request.table(), "table"));
-  // An engine may name its partitions only after writing them, so it waits for the whole check.
-  const absl::Status checked = caller_.Run([&](state::State& state, state::Now, state::Unit&) {
-    const TableRow* const table = state.catalog().FindTable(name);
-    if (table == nullptr) return absl::OkStatus();
-    const absl::Status suspension = state.files().CheckNotSuspended(table->id);
-    return state::ProgressOf(suspension) ? suspension : absl::OkStatus();
-  });
-  if (!checked.ok()) caller_.CheckMayRead(name.database);
-  Check(checked);
   v1::AllocateWriteIdsResponse response;
   const absl::Status status = caller_.TryCall(request, &response);
   if (ReasonOf(status) == ErrorReason::kNoSuchTable && given.txnIds.size() == 1 &&
       caller_.reader() == Reader::kHive) {
+    const TableName name = Check(wire::FromProto(request.table(), "table"));
     auto* const promised = response.add_allocations();
     promised->set_txn_id(given.txnIds[0]);
     promised->set_write_id(PlanTable(name, TxnId(given.txnIds[0])).value());

@@ -40,8 +40,8 @@ class TableCheckerTest : public ::testing::Test {
   }
 
   // Waits as a call does.
-  absl::Status Need(std::optional<Names> partitions) {
-    const CheckNeed need{table_, std::move(partitions)};
+  absl::Status Need(std::optional<Names> partitions, CheckNeed::Use use = CheckNeed::Use::kRead) {
+    const CheckNeed need{table_, std::move(partitions), use};
     checker_.Begin(state(), table_);
     while (!checker_.Verdict(state(), need).ok()) {
       bool woken = false;
@@ -97,6 +97,14 @@ TEST_F(TableCheckerTest, NoWriteIdIsIssuedWhileAnotherPartitionMayBeAhead) {
   EXPECT_THAT(TryToGetWriteId(), HasReason(ErrorReason::kTableAheadOfStore));
 }
 
+TEST_F(TableCheckerTest, AnOngoingWriteWaitsOnlyForItsPartitions) {
+  world_.InsertOne("p", "k=1");
+  RestartOnBackup();
+  EXPECT_THAT(Need(Names{"k=2"}, CheckNeed::Use::kOngoingWrite), IsOk());
+  EXPECT_THAT(Need(Names{"k=1"}, CheckNeed::Use::kOngoingWrite),
+              HasReason(ErrorReason::kTableAheadOfStore));
+}
+
 TEST_F(TableCheckerTest, NothingIsReadIfTheStoreLacksAPartition) {
   world_.InsertOne("p", "k=100");
   RestartOnBackup();
@@ -120,8 +128,7 @@ class ProvisionalTableTest : public TableCheckerTest {
     checks_.emplace(world_);
   }
 
-  // Kills the server, and runs the next one until the table can be written.
-  void Restart() {
+  void KillAndBeginCheck() {
     checks_->watermarks.Review(state());
     world_.executor.RunReady();
     for (const auto& entry : std::filesystem::recursive_directory_iterator(world_.Warehouse()))
@@ -130,9 +137,14 @@ class ProvisionalTableTest : public TableCheckerTest {
     checks_.emplace(world_);
     checks_->checker.SuspendTables(state());
     checks_->checker.Begin(state(), table_);
+  }
+
+  // Kills the server, and runs the next one until the table can be written.
+  void Restart() {
+    KillAndBeginCheck();
     checks_->executor.RunOne();
     world_.executor.RunReady();
-    ASSERT_EQ(state::ProgressOf(Suspension()), state::CheckProgress::kProvisional);
+    ASSERT_TRUE(state::IsProvisional(Suspension()));
   }
 
   std::string WriteDelta(const std::string& partition, WriteId id) {
@@ -169,8 +181,10 @@ class ProvisionalTableTest : public TableCheckerTest {
   struct Checks {
     explicit Checks(DutyWorld& world)
         : executor(world.clock),
-          watermarks(
-              {.roots = {world.Warehouse()}, .many_partitions = 2}, world.executor, world.fs),
+          watermarks({.roots = {world.Warehouse()}, .many_partitions = 2},
+                     world.executor,
+                     world.clock,
+                     world.fs),
           checker(
               {.many_partitions = 2, .watermarks = &watermarks}, world.port, executor, world.fs) {}
     testing::ManualExecutor executor;
@@ -211,10 +225,25 @@ TEST_F(ProvisionalTableTest, APartitionIsCheckedBeforeItsFirstUse) {
   const auto is_met = [&](const CheckNeed& need) {
     return checks_->checker.Verdict(state(), need).ok();
   };
-  EXPECT_TRUE(is_met({table_, Names(), /*writes=*/true}));
-  EXPECT_FALSE(is_met({table_, Names{"k=9"}, /*writes=*/true}));
-  EXPECT_FALSE(is_met({table_, Names{"k=1"}}));
+  EXPECT_TRUE(is_met({table_, Names(), CheckNeed::Use::kNewWrite}));
+  EXPECT_FALSE(is_met({table_, Names{"k=9"}, CheckNeed::Use::kNewWrite}));
+  EXPECT_FALSE(is_met({table_, Names()}));
   EXPECT_FALSE(is_met({table_}));
+}
+
+TEST_F(ProvisionalTableTest, AWriterThatDeclaresNoPartitionsWaitsForTheCheck) {
+  Restart();
+  EXPECT_THAT(TryToGetWriteId(), HasReason(ErrorReason::kStoreBusy));
+  FinishCheck();
+  EXPECT_THAT(TryToGetWriteId(), IsOk());
+}
+
+TEST_F(ProvisionalTableTest, NoStampFollowsAWriteThatTheSweeperAllowed) {
+  KillAndBeginCheck();
+  Sweep();
+  Write(/*commits=*/true);
+  FinishCheck();
+  EXPECT_THAT(checks_->watermarks.ReadStamps(world_.Table("p")).value(), ::testing::IsEmpty());
 }
 
 TEST_F(ProvisionalTableTest, TheErrorForALaterIdAlsoWarnsOfTheReusedOne) {
