@@ -169,8 +169,10 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
 }
 
 void Daemon::KeepReviewingWatermarks(Executor& executor) {
-  server_->port().Run(
-      [this](state::State& state, state::Now, state::Unit&) { watermarks_->Review(state); });
+  server_->port().Run([this](state::State& state, state::Now, state::Unit& unit) {
+    watermarks_->Review(state);
+    state.files().ForgetEarlyWriteIds(unit);
+  });
   executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
                   [this, &executor] { KeepReviewingWatermarks(executor); });
 }
@@ -348,7 +350,6 @@ void Daemon::StartDuties() {
   options.worker = WorkerOptionsOf(settings_, hooks_);
   if (const auto failover = backend_.Failover()) options.worker.name = failover->name;
   options.workers = static_cast<int>(settings_.compactor.workers);
-  if (options.sweeper) options.sweeper->watermarks = watermarks_.get();
   if (options.cleaner && hooks_.before_removal) {
     options.cleaner->before_removal = [this](const auto&) { hooks_.before_removal(); };
   }

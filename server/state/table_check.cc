@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/stored_values.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 
@@ -38,14 +39,18 @@ absl::Status NotChecked(TableId table,
       MakeError(ErrorReason::kStoreBusy, message, {{"table", name.ToString()}}), table, progress);
 }
 
-absl::Status MarkProvisional(const absl::Status& suspension) {
+absl::Status MarkProvisional(const absl::Status& suspension, Timestamp since) {
   ErrorMetadata metadata = MetadataOf(suspension);
-  metadata["provisional"] = "true";
+  metadata["provisionalSince"] = EncodeStored(since);
   return MakeError(ReasonOf(suspension), MessageOf(suspension), std::move(metadata));
 }
 
-bool IsProvisional(const absl::Status& suspension) {
-  return !suspension.ok() && MetadataOf(suspension).contains("provisional");
+std::optional<Timestamp> ProvisionalSince(const absl::Status& suspension) {
+  std::optional<Timestamp> since;
+  if (suspension.ok()) return since;
+  const std::string text = MetadataOf(suspension)["provisionalSince"];
+  if (!text.empty()) DecodeStored(text, since.emplace());
+  return since;
 }
 
 std::optional<CheckProgress> ProgressOf(const absl::Status& status) {

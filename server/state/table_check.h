@@ -7,6 +7,7 @@
 
 #include <absl/status/status.h>
 
+#include "storage/base/clock.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
 
@@ -29,8 +30,9 @@ absl::Status NotChecked(TableId table,
 
 // Marks the suspension of a table whose watermark agrees with the store. A writer that declares
 // each partition before it writes there gets a write id of such a table.
-absl::Status MarkProvisional(const absl::Status& suspension);
-bool IsProvisional(const absl::Status& suspension);
+// `since` is from the storage's clock.
+absl::Status MarkProvisional(const absl::Status& suspension, Timestamp since);
+std::optional<Timestamp> ProvisionalSince(const absl::Status& suspension);
 
 // Both are unset for any other status.
 std::optional<CheckProgress> ProgressOf(const absl::Status& status);

@@ -67,12 +67,18 @@ class ChecksOnDemand(SlowStorageTest):
         released.set()
         wait_for(lambda: self.try_ctl("read", ahead).returncode == 0, "the sweeper")
 
-    def test_a_daemon_that_is_denied_the_markers_serves_partitioned_tables(self) -> None:
-        self.ctl("sql", "CREATE TABLE parted (k int) PARTITIONED BY (p int); INSERT INTO parted VALUES (1, 1)")
+    def test_a_denied_partition_does_not_hide_that_another_is_ahead(self) -> None:
+        self.ctl("sql", "CREATE TABLE parted (k int) PARTITIONED BY (p int); INSERT INTO parted VALUES (1, 1), (2, 2)")
         self.stop_daemon()
-        self.server.inject("skep-warehouse", lambda _: s3_error(403, "AccessDenied"), times=10**6)
+        stray = "warehouse/default.db/parted/p=2/delta_0000002_0000002_0000/"
+        self.server.objects[stray] = b"", 0
+        self.server.inject("/parted/p=1/", lambda _: s3_error(403, "AccessDenied"), times=10**6)
         self.start_daemon()
-        self.assertEqual(self.keys("default.parted"), [1])
+        insert = ("sql", "INSERT INTO parted VALUES (3, 3)")
+        self.fails("TABLE_AHEAD_OF_STORE", *insert)
+        wait_for(lambda: "default.parted is ahead" in (self.home / "log").read_text(), "the sweeper")
+        del self.server.objects[stray]
+        wait_for(lambda: self.try_ctl(*insert).returncode == 0, "the next check")
 
 
 class Queries(SlowStorageTest):
@@ -125,7 +131,7 @@ class LargeTable(SlowStorageTest):
         self.fails("TABLE_AHEAD_OF_STORE", *read)
         self.ctl("drop", "table", table, "--yes")
 
-    def test_a_check_that_is_denied_the_times_does_not_pass(self) -> None:
+    def test_a_denied_path_does_not_hide_a_reused_write_id(self) -> None:
         table, location = self.create_and_kill("denied")
         self.add_foreign_delta("denied/p=5")
         self.stall_all("prefix=.*/denied/p=999/(&|$)")
@@ -133,11 +139,11 @@ class LargeTable(SlowStorageTest):
         self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (8, '1'); ROLLBACK")
         self.kill_at_watermark(location, 2)
         read = ("sql", f"SELECT k FROM {table} WHERE p = '5'")
-        for pattern in ("prefix=.*-unchecked/", "/denied/p=5/delta"):
+        for pattern, error in (("/denied/p=5/delta", "let skepd read that path"), ("skep-warehouse", "TABLE_AHEAD_OF_STORE")):
             self.server.faults.clear()
             self.server.inject(pattern, lambda _: s3_error(403, "AccessDenied"), times=10**6)
             self.start_daemon()
-            self.fails("let skepd read that path", *read)
+            self.fails(error, *read)
             self.daemon.stop(signal.SIGKILL)
         self.server.faults.clear()
         self.start_daemon()
@@ -166,7 +172,6 @@ class LargeTable(SlowStorageTest):
             self.server.objects = {key: value for key, value in self.server.objects.items() if "/shared/p=1/delta" not in key}
         self.ctl(*register, "--write-ids", write_ids)
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '1', '5')"), "127\n")
-        wait_for(lambda: not any("-unchecked" in key for key in list(self.server.objects)), "the stamps to go")
         self.ctl("drop", "table", table, "--yes")
 
     def test_the_first_write_waits_for_the_check_unless_the_store_is_known_to_be_current(self) -> None:

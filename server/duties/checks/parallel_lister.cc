@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/duties/checks/table_survey.h"
 #include "storage/model/table.h"
 
 namespace skep::duties {
@@ -51,7 +52,8 @@ void ParallelLister::ListNext(const std::shared_ptr<Request>& request) {
   const absl::MutexLock lock(&mutex_);
   if (entries.ok()) {
     request->visit(partition, *entries);
-  } else if (partition.empty() || !absl::IsNotFound(entries.status())) {
+  } else if (partition.empty() ||
+             (!absl::IsNotFound(entries.status()) && !IsRefusedRead(entries.status()))) {
     request->status.Update(entries.status());
   }
   post();

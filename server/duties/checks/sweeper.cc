@@ -128,7 +128,7 @@ absl::StatusOr<TableSurvey> Sweeper::Survey(Visit& visit) {
   const auto stop = [this] { return stopping(); };
   if (current_.lists_all) {
     visit.listed_all = visit.began;
-    return SurveyTable(fs_, target, stop);
+    return SurveyTable(fs_, target, stop, target.suspended_at ? &current_.refusal : nullptr);
   }
   return SurveyPartitions(
       fs_, target.location, visit.ActivePartitions(clock_.Now() - target.retention.trash), stop);
@@ -166,21 +166,20 @@ void Sweeper::VisitNext() {
 }
 
 void Sweeper::Judge(bool in_service) {
-  auto& [target, lists_all, survey, facts, suspension, damaged, trash] = current_;
+  auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusal] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
-  suspension = JudgeSurvey(fs_, target, survey, facts, options_.watermarks);
+  suspension = JudgeSurvey(fs_, target, survey, facts);
+  // A partial survey is enough to suspend the table, but not to clean it.
+  if (!refusal.ok()) survey = refusal;
   if (survey.ok() && links_) {
     // Such a link also makes the table seem ahead of the store.
     absl::Status linked = CheckLinks(*links_, target, *survey);
     if (!linked.ok()) suspension = std::move(linked);
   }
-  if (was_suspended && suspension.ok()) {
-    resumed_ = true;
-    if (options_.watermarks != nullptr) options_.watermarks->StopAdmitting(target.id);
-  }
+  resumed_ |= was_suspended && suspension.ok();
   if (!survey.ok() || !suspension.ok()) return Conclude();
   Audit();
 }
@@ -326,7 +325,7 @@ void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locati
 }
 
 void Sweeper::Conclude() {
-  const auto& [target, lists_all, survey, facts, suspension, damaged, trash] = current_;
+  const auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusal] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
   if (survey.ok() && lists_all) visit.empty_dirs = EmptyDirectories(*survey, facts);

@@ -35,7 +35,6 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
-    Watermarks* watermarks = nullptr;
   };
 
   // The references must outlive the sweeper.
@@ -57,6 +56,7 @@ class Sweeper final : public Duty {
     absl::Status suspension;
     std::set<std::string> damaged;
     state::TrashLimits trash;
+    absl::Status refusal = absl::OkStatus();  // of a directory that the survey left out
   };
 
   void Pass() override;

@@ -20,7 +20,7 @@ bool IsMetByPartition(const CheckNeed& need, const absl::Status& suspension) {
   const std::optional<CheckProgress> progress = state::ProgressOf(suspension);
   if (!need.partitions || !progress) return false;
   if (need.use == CheckNeed::Use::kRead) return progress == CheckProgress::kPartial;
-  return need.use == CheckNeed::Use::kOngoingWrite || state::IsProvisional(suspension);
+  return need.use == CheckNeed::Use::kOngoingWrite || state::ProvisionalSince(suspension);
 }
 
 // By the time of a read, the partitions that the store does not know have been checked.
@@ -87,12 +87,12 @@ void TableChecker::Begin(const state::State& state, TableId table) {
                   target = TargetOf(state, table),
                   row = *state.catalog().FindTable(table),
                   highest_txn = entry->second.highest_txn] {
-    if (is_large && options_.watermarks != nullptr &&
-        options_.watermarks->Admit(row, highest_txn)) {
-      InLoop(target.id, [this, target](state::State& now) {
-        Report(now,
-               target.id,
-               state::MarkProvisional(NotChecked(target.id, target.name, CheckProgress::kPending)));
+    const bool may_admit = is_large && options_.watermarks != nullptr;
+    if (const auto since =
+            may_admit ? options_.watermarks->Admit(row, highest_txn) : std::nullopt) {
+      InLoop(target.id, [this, target, since = *since](state::State& now) {
+        const absl::Status pending = NotChecked(target.id, target.name, CheckProgress::kPending);
+        Report(now, target.id, state::MarkProvisional(pending, since));
       });
     }
     Descend(target, 0, {""});
@@ -177,8 +177,8 @@ void TableChecker::CheckLeaves(const state::State& state,
                                                  const absl::Status& verdict) mutable {
           if (!verdict.ok()) return Concluding(target.id)(now, verdict);
           absl::Status partial = NotChecked(target.id, target.name, CheckProgress::kPartial);
-          if (state::IsProvisional(now.files().CheckNotSuspended(target.id)))
-            partial = state::MarkProvisional(partial);
+          if (const auto since = state::ProvisionalSince(now.files().CheckNotSuspended(target.id)))
+            partial = state::MarkProvisional(partial, *since);
           Report(now, target.id, partial);
           Check(target, std::move(known), Concluding(target.id));
         });
@@ -228,7 +228,7 @@ void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> surve
                            then = std::move(then),
                            view = state.catalog().View(target.id).value()]() mutable {
              InLoop(target.id,
-                    [verdict = JudgeSurvey(fs_, target, survey, view, options_.watermarks),
+                    [verdict = JudgeSurvey(fs_, target, survey, view),
                      then = std::move(then)](state::State& now) mutable { then(now, verdict); });
            });
          });

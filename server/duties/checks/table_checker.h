@@ -12,6 +12,7 @@
 
 #include "server/duties/checks/parallel_lister.h"
 #include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/watermarks.h"
 #include "server/duties/command_port.h"
 
 namespace skep::duties {

@@ -4,11 +4,11 @@
 #include <iterator>
 #include <optional>
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include "server/state/table_check.h"
 #include "storage/acid/obsolete.h"
+#include "storage/base/clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
@@ -24,18 +24,12 @@
 namespace skep::duties {
 namespace {
 
-using Stamps = Watermarks::Stamps;
-
 // The server's own abort of such an id says nothing about another system's write.
-std::string AdviceOnReusedIds(const Stamps& stamps) {
-  if (stamps.empty()) return "";
+std::string AdviceOnReusedIds(const state::TableView& view) {
+  if (view.early_write_ids.empty()) return "";
   std::vector<std::string> ranges;
-  for (const auto& [first, stamp] : stamps) {
-    ranges.push_back(
-        fmt::format("from {} since {}",
-                    first,
-                    absl::FormatTime(absl::FromChrono(stamp.time), absl::UTCTimeZone())));
-  }
+  for (const auto& [first, since] : view.early_write_ids)
+    ranges.push_back(fmt::format("from {} since {}", first, FormatRfc3339(since)));
   return fmt::format(
       ". This server has issued write ids {}; note that time. Another system may have used them "
       "earlier. If `register` reports such an id as aborted, move out any of its directories "
@@ -43,22 +37,22 @@ std::string AdviceOnReusedIds(const Stamps& stamps) {
       JoinText(ranges, " and "));
 }
 
-absl::Status AheadOfStore(const TableRow& table,
+absl::Status AheadOfStore(const state::TableView& view,
                           const std::string& path,
-                          std::string_view why,
-                          const Stamps& stamps) {
+                          std::string_view why) {
+  const TableRow& table = view.table;
   return MakeError(
       ErrorReason::kTableAheadOfStore,
       fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. If "
                   "there is a newer store, start skepd on that. If the directory does not belong "
-                  "to the table, move it out. Otherwise save the output of SHOW CREATE TABLE to "
-                  "FILE, run `skepctl drop table {0}` (the files stay), and run `skepctl register "
-                  "table {0} {3} --ddl FILE`{4}",
+                  "to the table, move it out and wait for the next check. Otherwise save the "
+                  "output of SHOW CREATE TABLE to FILE, run `skepctl drop table {0}` (the files "
+                  "stay), and run `skepctl register table {0} {3} --ddl FILE`{4}",
                   table.name.ToString(),
                   Printable(path),
                   why,
                   Printable(table.location),
-                  AdviceOnReusedIds(stamps)),
+                  AdviceOnReusedIds(view)),
       {{"table", table.name.ToString()}, {"path", path}});
 }
 
@@ -88,10 +82,10 @@ std::optional<std::string> FindCleanedInput(fs::FileSystem& fs,
 
 absl::Status CheckNotAhead(fs::FileSystem& fs,
                            const TableSurvey& survey,
-                           const TableRow& table,
-                           const TxnSnapshot& txns,
-                           TxnId highest_txn,
-                           const Stamps& stamps) {
+                           const state::TableView& view,
+                           TxnId highest_txn) {
+  const TableRow& table = view.table;
+  const TxnSnapshot& txns = view.txns;
   // Its files arrive before their write ids, and its record shows whether any are missing.
   if (IsReplica(table)) return absl::OkStatus();
   for (const auto& [partition, found] : survey) {
@@ -113,7 +107,7 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
           why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
         }
       }
-      if (!why.empty()) return AheadOfStore(table, fs::JoinPath(dir, name.name), why, stamps);
+      if (!why.empty()) return AheadOfStore(view, fs::JoinPath(dir, name.name), why);
     }
   }
   return absl::OkStatus();
@@ -145,16 +139,18 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
   return false;
 }
 
-// Finds what was ahead of the store until a provisional table issued the same write id.
-absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
-                                      const TableSurvey& survey,
-                                      const TableRow& table,
-                                      const Stamps& stamps) {
-  if (stamps.empty() || IsReplica(table)) return absl::OkStatus();
+// Finds what was ahead of the store until a provisional table issued the same write id. Such a
+// directory is older than the period in which the id was issued.
+absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
+                                const TableSurvey& survey,
+                                const state::TableView& view) {
+  const TableRow& table = view.table;
+  const auto& early = view.early_write_ids;
+  if (early.empty() || IsReplica(table)) return absl::OkStatus();
   std::vector<std::pair<std::string, int64_t>> suspects;
   for (const auto& [partition, found] : survey) {
     for (const acid::AcidDir& dir : found.listing.dirs) {
-      if (dir.name.max_write_id < stamps.begin()->first) continue;
+      if (dir.name.max_write_id < early.begin()->first) continue;
       suspects.emplace_back(
           fs::JoinPath(PartitionDirectory(table.location, partition), dir.name.name),
           dir.name.max_write_id);
@@ -162,15 +158,14 @@ absl::Status CheckProvisionalWriteIds(fs::FileSystem& fs,
   }
   return table::ForEachRequest(table.location, suspects.size(), [&](size_t i) -> absl::Status {
     const auto& [path, write_id] = suspects[i];
-    const Watermarks::Stamp& stamp = std::prev(stamps.upper_bound(write_id))->second;
-    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, stamp.time));
+    const Timestamp since = std::prev(early.upper_bound(write_id))->second;
+    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, since));
     if (!is_older) return absl::OkStatus();
     const std::string why = fmt::format(
-        "was there before this server issued write id {} (if only the files' times are wrong, "
-        "remove {})",
-        write_id,
-        Printable(stamp.path));
-    return AheadOfStore(table, path, why, stamps);
+        "was there before this server issued write id {} (if only the times are wrong, touch it "
+        "and its files)",
+        write_id);
+    return AheadOfStore(view, path, why);
   });
 }
 
@@ -208,14 +203,24 @@ SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
   return found;
 }
 
+bool IsRefusedRead(const absl::Status& error) {
+  return ReasonOf(error) == ErrorReason::kStorageUnreadable &&
+         fs::FaultOf(error) != fs::StorageFault::kUnreachable;
+}
+
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
-                                        const std::function<bool()>& stop) {
+                                        const std::function<bool()>& stop,
+                                        absl::Status* refusal) {
   TableSurvey survey;
   absl::Status interrupted = absl::CancelledError("the survey was interrupted");
   const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
     if (stop()) return interrupted;
     if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
+    if (dir.level > 0 && refusal != nullptr && IsRefusedRead(dir.entries.status())) {
+      refusal->Update(dir.entries.status());
+      return absl::OkStatus();
+    }
     if (dir.entries.ok() && dir.level == target.partition_levels)
       survey[dir.partition] = SurveyDirectory(*dir.entries);
     return dir.entries.status();
@@ -251,25 +256,17 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view,
-                         Watermarks* watermarks) {
+                         const state::TableView& view) {
   absl::Status error = survey.status();
   if (survey.ok()) {
     SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
     const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
-    const bool may_have_stamps =
-        watermarks != nullptr && target.suspended_at && target.partition_levels > 0;
-    const absl::StatusOr<Stamps> stamps =
-        may_have_stamps ? watermarks->ReadStamps(view.table) : Stamps();
-    SKEP_RETURN_IF_ERROR(
-        CheckNotAhead(fs, *survey, view.table, view.txns, highest_txn, stamps.value_or(Stamps())));
-    error =
-        stamps.ok() ? CheckProvisionalWriteIds(fs, *survey, view.table, *stamps) : stamps.status();
+    SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view, highest_txn));
+    error = CheckEarlyWriteIds(fs, *survey, view);
     if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
   }
   // A table that has passed once stays in service. So does one that only its clients may list.
-  const bool refused = ReasonOf(error) == ErrorReason::kStorageUnreadable &&
-                       fs::FaultOf(error) != fs::StorageFault::kUnreachable;
+  const bool refused = IsRefusedRead(error);
   if (!target.suspended_at || (refused && !survey.ok())) return absl::OkStatus();
   constexpr auto kFailed = state::CheckProgress::kFailed;
   if (refused) {

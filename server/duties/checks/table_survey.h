@@ -11,7 +11,6 @@
 
 #include <absl/status/statusor.h>
 
-#include "server/duties/checks/watermarks.h"
 #include "server/duties/table_facts.h"
 #include "server/state/catalog/catalog.h"
 #include "server/state/files/files.h"
@@ -32,11 +31,16 @@ SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries);
 // By partition name, registered or not. An unpartitioned table has one entry with an empty name.
 using TableSurvey = std::map<std::string, SurveyedDirectory>;
 
+// Whether the storage answered, but did not let the server read.
+bool IsRefusedRead(const absl::Status& error);
+
 // Lists each partition once. Errors: NOT_FOUND if the table's directory is missing; CANCELLED once
-// `stop` returns true; those of listing.
+// `stop` returns true; those of listing. If `refusal` is not null, it gets the first refused read
+// below the table's directory, and such directories are left out.
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
-                                        const std::function<bool()>& stop);
+                                        const std::function<bool()>& stop,
+                                        absl::Status* refusal = nullptr);
 
 // The same for some partitions. One without a directory counts as empty.
 absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
@@ -47,12 +51,10 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
 
-// Why the table must be suspended, or OK. `view` must be newer than `survey`. `watermarks` may be
-// null.
+// Why the table must be suspended, or OK. `view` must be newer than `survey`.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view,
-                         Watermarks* watermarks);
+                         const state::TableView& view);
 
 }  // namespace skep::duties

@@ -13,14 +13,11 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/root_markers.h"
-#include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::duties {
 namespace {
-
-constexpr std::string_view kStampDirSuffix = "-unchecked";
 
 // The highest transaction id and a newline follow.
 std::string WatermarkPrefix(const TableRow& table) {
@@ -41,10 +38,11 @@ TableId WatermarkedTableOf(const state::Event& event) {
              : TableId();
 }
 
-absl::Status ReplaceSmallFile(fs::FileSystem& fs,
+absl::Status ReplaceWatermark(fs::FileSystem& fs,
                               const std::string& path,
                               const std::string& contents) {
   SKEP_RETURN_IF_ERROR(fs.RemoveFile(path));
+  if (contents.empty()) return absl::OkStatus();
   if (absl::Status status = fs::WriteSmallFile(fs, path, contents); !absl::IsNotFound(status))
     return status;
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(path)));
@@ -75,14 +73,6 @@ void Watermarks::Review(const state::State& state) {
   for (const state::SweepTarget& table : state.files().SweepTargets())
     Update(state, table.id, /*changed=*/false);
   const absl::MutexLock lock(&mutex_);
-  std::erase_if(stamp_dirs_, [&](const auto& entry) {
-    const auto& [table, dir] = entry;
-    if (state.catalog().FindTable(table) != nullptr && !state.files().CheckNotSuspended(table).ok())
-      return false;
-    mutex_.AssertHeld();
-    pending_[dir] = "";
-    return true;
-  });
   if (!pending_.empty() && std::exchange(idle_, false)) executor_.Post([this] { WritePending(); });
 }
 
@@ -97,7 +87,7 @@ void Watermarks::Update(const state::State& state, TableId table, bool changed) 
   }
   if (path.empty()) return;
   absl::Status suspension = state.files().CheckNotSuspended(table);
-  if (state::IsProvisional(suspension)) suspension = absl::OkStatus();
+  if (state::ProvisionalSince(suspension)) suspension = absl::OkStatus();
   if (state::ProgressOf(suspension) || fs::IsUnrecognizedRoot(suspension)) return;
   const auto [kept, is_new] = kept_.try_emplace(table, Kept{path});
   if (std::exchange(kept->second.in_service, suspension.ok()) == suspension.ok() && !is_new &&
@@ -124,9 +114,7 @@ void Watermarks::WritePending() {
   }
   absl::Status status;
   std::erase_if(files, [&](const auto& file) {
-    const auto& [path, contents] = file;
-    const absl::Status replaced =
-        contents.empty() ? fs_.RemoveTree(path) : ReplaceSmallFile(fs_, path, contents);
+    const absl::Status replaced = ReplaceWatermark(fs_, file.first, file.second);
     status.Update(replaced);
     return replaced.ok();
   });
@@ -149,64 +137,16 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
 }
 
-absl::Status Watermarks::WriteStamp(const std::string& dir, WriteId first) const {
-  const std::string path = fs::JoinPath(dir, first.ToString());
-  SKEP_RETURN_IF_ERROR(fs_.RemoveFile(path));
-  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
-  // Some storage, such as S3, keeps whole seconds, and files from before the start must be older.
+std::optional<Timestamp> Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
+  if (options_.is_restored || !Agrees(table, highest_txn)) return std::nullopt;
+  const std::string probe = PathOf(table) + ".clock";
+  if (!fs_.RemoveFile(probe).ok()) return std::nullopt;
+  // Some storage, such as S3, keeps whole seconds.
   clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
-  return fs::WriteSmallFile(fs_, path, "");
-}
-
-bool Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
-  if (options_.is_restored || !Agrees(table, highest_txn)) return false;
-  const std::string dir = PathOf(table).append(kStampDirSuffix);
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (passed_.contains(table.id)) return false;
-    admitting_.insert(table.id);
-  }
-  const absl::Status stamped = WriteStamp(dir, table.next_write_id);
-  const absl::MutexLock lock(&mutex_);
-  admitting_.erase(table.id);
-  stamp_dirs_[table.id] = dir;
-  return stamped.ok();
-}
-
-void Watermarks::StopAdmitting(TableId table) {
-  const auto is_done = [&] {
-    mutex_.AssertReaderHeld();
-    return !admitting_.contains(table);
-  };
-  const absl::MutexLock lock(&mutex_, absl::Condition(&is_done));
-  passed_.insert(table);
-}
-
-absl::StatusOr<Watermarks::Stamps> Watermarks::ReadStamps(const TableRow& table) {
-  Stamps stamps;
-  std::string dir = PathOf(table);
-  if (dir.empty()) return stamps;
-  dir += kStampDirSuffix;
-  const auto entries = fs::ListOrEmpty(fs_, dir);
-  if (!entries.ok()) {
-    // A server that is shut out of the root's markers keeps no watermarks there.
-    const std::string markers = fs::ParentPath(fs::ParentPath(dir));
-    const bool is_shut_out = fs::FaultOf(entries.status()) == fs::StorageFault::kDenied &&
-                             fs::FaultOf(fs_.List(markers).status()) == fs::StorageFault::kDenied;
-    const absl::MutexLock lock(&mutex_);
-    if (is_shut_out && !stamp_dirs_.contains(table.id)) return stamps;
-    return entries.status();
-  }
-  for (const fs::DirEntry& entry : *entries) {
-    const std::optional<int64_t> first = ParseInt64(entry.name);
-    if (!first || *first >= table.next_write_id.value()) continue;
-    const std::string path = fs::JoinPath(dir, entry.name);
-    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs_.Stat(path));
-    stamps[*first] = {path, info.modified};
-  }
-  const absl::MutexLock lock(&mutex_);
-  if (!entries->empty()) stamp_dirs_[table.id] = dir;
-  return stamps;
+  if (!fs::WriteSmallFile(fs_, probe, "").ok()) return std::nullopt;
+  const absl::StatusOr<fs::FileInfo> written = fs_.Stat(probe);
+  Put(probe, "");
+  return written.ok() ? std::optional(written->modified) : std::nullopt;
 }
 
 void Watermarks::Flush(std::chrono::milliseconds limit) {

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,10 +23,6 @@ namespace skep::duties {
 // store that agrees with this file is not an older copy, so the table can be used provisionally
 // after a start, before it has been listed.
 //
-// Another system may still have used the next write ids. So an empty file, a stamp, is written
-// before they are issued, and kept until the check passes. A directory that has such an id and is
-// older than the stamp is not this server's. Both times come from the storage's clock.
-//
 // The watermark is replaced as soon as a write id has been issued or a compaction has committed.
 // Nothing waits for that: after a kill in between, the two disagree and the table is listed.
 class Watermarks {
@@ -38,11 +34,6 @@ class Watermarks {
     bool is_restored = false;    // then no table is admitted
     MonoTime started = {};       // when this server did
   };
-  struct Stamp {
-    std::string path;
-    Timestamp time;
-  };
-  using Stamps = std::map<int64_t, Stamp>;  // by the first write id that was issued after each
 
   // The references must outlive this, which must outlive the tasks of the single-threaded executor.
   Watermarks(Options options, Executor& executor, Clock& clock, fs::FileSystem& fs)
@@ -55,14 +46,9 @@ class Watermarks {
 
   // The rest is thread-safe.
 
-  // Whether the table may be used provisionally. If so, it has a new stamp. `highest_txn` is the
-  // store's at the start. Blocks until the server has run for a second.
-  bool Admit(const TableRow& table, TxnId highest_txn);
-  // Waits for an Admit in progress, and refuses later ones. Must precede putting the table in
-  // service from another thread, because a late stamp would make this server's writes seem foreign.
-  void StopAdmitting(TableId table);
-  // Includes those of earlier starts. Review removes them once the table has passed its check.
-  absl::StatusOr<Stamps> ReadStamps(const TableRow& table);
+  // Returns the time by the storage's clock if the table may be used provisionally. All that was
+  // written before the start is older. `highest_txn` is the store's at the start.
+  std::optional<Timestamp> Admit(const TableRow& table, TxnId highest_txn);
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
 
@@ -70,9 +56,8 @@ class Watermarks {
   // Empty for a table outside the roots.
   std::string PathOf(const TableRow& table) const;
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
-  absl::Status WriteStamp(const std::string& dir, WriteId first) const;
   void Update(const state::State& state, TableId table, bool changed);
-  // Empty `contents` remove the file or directory.
+  // Empty `contents` remove the file.
   void Put(const std::string& path, std::string contents);
   void WritePending();
 
@@ -88,9 +73,6 @@ class Watermarks {
   std::map<TableId, Kept> kept_;  // used on the loop's thread
   absl::Mutex mutex_;
   std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
-  std::map<TableId, std::string> stamp_dirs_ ABSL_GUARDED_BY(mutex_);
-  std::set<TableId> admitting_ ABSL_GUARDED_BY(mutex_);
-  std::set<TableId> passed_ ABSL_GUARDED_BY(mutex_);
   bool idle_ ABSL_GUARDED_BY(mutex_) = true;
   bool failing_ = false;  // used on the executor
 };

@@ -99,6 +99,12 @@ class Files {
   // with OK. Not stored: the table's directories are checked again at every start.
   void SuspendTable(TableId table, const absl::Status& why);
   absl::Status CheckNotSuspended(TableId table) const;
+  // Stores what the check of a provisional table needs to tell its writes from another system's.
+  void NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_since, Unit& unit);
+  // As in TableView.
+  std::map<int64_t, Timestamp> EarlyWriteIds(TableId table) const;
+  // Forgets those of the tables that are in service or gone.
+  void ForgetEarlyWriteIds(Unit& unit);
   // From now on `ids` count as committed. No directory may hold rows of them.
   void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);
   // If snapshots list many aborted transactions, stops listing those below the oldest open one,

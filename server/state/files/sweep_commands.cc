@@ -5,6 +5,7 @@
 #include "server/state/catalog/catalog.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
 
@@ -71,6 +72,30 @@ absl::Status State::Impl::CheckNotSuspended(TableId table) const {
   }
   const auto it = suspended.find(table);
   return it == suspended.end() ? absl::OkStatus() : it->second.why;
+}
+
+void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_since, Unit& unit) {
+  const std::string name = table.ToString() + "." + EncodeStored(provisional_since);
+  if (!impl_->attachments.Get(kEarlyWriteIdKey, name))
+    impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
+}
+
+std::map<int64_t, Timestamp> Files::EarlyWriteIds(TableId table) const {
+  std::map<int64_t, Timestamp> ids;
+  if (!impl_->suspended.contains(table)) return ids;
+  for (const auto& [since, first] :
+       impl_->attachments.GetAll(kEarlyWriteIdKey, table.ToString() + "."))
+    DecodeStored(since, ids[first]);
+  return ids;
+}
+
+void Files::ForgetEarlyWriteIds(Unit& unit) {
+  Impl& s = *impl_;
+  for (const auto& [name, first] : s.attachments.GetAll(kEarlyWriteIdKey)) {
+    const TableId table(ParseInt64(name.substr(0, name.find('.'))).value_or(0));
+    if (!s.suspended.contains(table) || s.registry.Find(table) == nullptr)
+      s.attachments.Set(kEarlyWriteIdKey, name, std::nullopt, unit);
+  }
 }
 
 void Files::ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit) {

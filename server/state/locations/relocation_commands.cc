@@ -93,7 +93,7 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   if (IsInPlaceReplica(table->properties)) return CheckNotReplica(*table, "move");
   // The check of a provisional table needs the times of its files, which a copy loses.
   absl::Status suspension = s.CheckNotSuspended(table->id);
-  if (!table->moving_to.empty() || IsProvisional(suspension)) return suspension;
+  if (!table->moving_to.empty() || ProvisionalSince(suspension)) return suspension;
   RelocationPlan plan{*table};
   if (IsTransactional(table->kind) && !IsInside(table->location, command.from)) return plan;
   std::vector<std::string> locations = {table->location};

@@ -1,6 +1,7 @@
 // What a transaction writes: its write id of each table, and the partitions it declares.
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -35,6 +36,7 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
   std::set<TxnId> txns(command.txns.begin(), command.txns.end());
   if (txns.empty()) return InvalidField("txn_ids", "names no transaction");
   TableId table;
+  std::optional<Timestamp> provisional_since;
   for (TxnId id :
        txns) {  // all or none of them: nothing is given out before each is checked (WID-3)
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(id, now, unit));
@@ -43,7 +45,8 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(CheckNotReplica(*row, "write to"));
     const absl::Status suspension = s.CheckNotSuspended(row->id);
-    if (!command.declares_partitions || !IsProvisional(suspension)) SKEP_RETURN_IF_ERROR(suspension);
+    provisional_since = ProvisionalSince(suspension);
+    if (!command.declares_partitions || !provisional_since) SKEP_RETURN_IF_ERROR(suspension);
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {
       return TableMayNot(
           row->name, "write to", "it is read-only; unset its property skep.read.only");
@@ -65,6 +68,8 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
       s.changes.Record(table, "", unit.seq());
     }
     answer.ids.emplace_back(id, s.GiveWriteId(*txn, table, unit));
+    if (provisional_since)
+      s.parts.files.NoteEarlyWriteId(table, answer.ids.back().second, *provisional_since, unit);
   }
   return answer;
 }

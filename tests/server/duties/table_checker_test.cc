@@ -1,6 +1,5 @@
 #include "server/duties/checks/table_checker.h"
 
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -128,23 +127,32 @@ class ProvisionalTableTest : public TableCheckerTest {
     checks_.emplace(world_);
   }
 
-  void KillAndBeginCheck() {
+  // Kills the server, and runs the next one until the table can be written.
+  void Restart() {
     checks_->watermarks.Review(state());
     world_.executor.RunReady();
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(world_.Warehouse()))
-      std::filesystem::last_write_time(entry, entry.last_write_time() - std::chrono::minutes(1));
+    world_.port.Do([](state::State& s, state::Now, state::Unit& unit) {
+      s.files().ForgetEarlyWriteIds(unit);
+      return true;
+    });
+    AwaitLaterFileTimes();
     world_.port.Restart();
     checks_.emplace(world_);
     checks_->checker.SuspendTables(state());
     checks_->checker.Begin(state(), table_);
-  }
-
-  // Kills the server, and runs the next one until the table can be written.
-  void Restart() {
-    KillAndBeginCheck();
     checks_->executor.RunOne();
     world_.executor.RunReady();
-    ASSERT_TRUE(state::IsProvisional(Suspension()));
+    ASSERT_TRUE(state::ProvisionalSince(Suspension()));
+  }
+
+  void AwaitLaterFileTimes() {
+    const std::string path = world_.Warehouse() + "/clock";
+    const auto now = [&] {
+      std::ofstream(path) << "x";
+      return world_.fs.Stat(path).value().modified;
+    };
+    for (const Timestamp before = now(); now() == before;) {
+    }
   }
 
   std::string WriteDelta(const std::string& partition, WriteId id) {
@@ -168,11 +176,7 @@ class ProvisionalTableTest : public TableCheckerTest {
   }
 
   void Sweep() {
-    Sweeper sweeper({.watermarks = &checks_->watermarks},
-                    world_.port,
-                    world_.executor,
-                    world_.clock,
-                    world_.fs);
+    Sweeper sweeper({}, world_.port, world_.executor, world_.clock, world_.fs);
     world_.RunOnce(sweeper);
   }
 
@@ -238,12 +242,15 @@ TEST_F(ProvisionalTableTest, AWriterThatDeclaresNoPartitionsWaitsForTheCheck) {
   EXPECT_THAT(TryToGetWriteId(), IsOk());
 }
 
-TEST_F(ProvisionalTableTest, NoStampFollowsAWriteThatTheSweeperAllowed) {
-  KillAndBeginCheck();
-  Sweep();
+TEST_F(ProvisionalTableTest, EarlyWriteIdsAreKeptUntilTheCheckPasses) {
+  Restart();
   Write(/*commits=*/true);
+  Write(/*commits=*/true);
+  Restart();
+  EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::ElementsAre(::testing::Key(4)));
   FinishCheck();
-  EXPECT_THAT(checks_->watermarks.ReadStamps(world_.Table("p")).value(), ::testing::IsEmpty());
+  Restart();
+  EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::IsEmpty());
 }
 
 TEST_F(ProvisionalTableTest, TheErrorForALaterIdAlsoWarnsOfTheReusedOne) {
@@ -275,6 +282,11 @@ TEST_F(ProvisionalTableTest, AnOldFileIsForeignUnlessItWasLoaded) {
     std::filesystem::rename(old, delta + (is_loaded ? "/000000_0" : "/bucket_00001"));
     FinishCheck();
     EXPECT_EQ(Suspension().ok(), is_loaded) << Suspension();
+    if (is_loaded) continue;
+    std::filesystem::last_write_time(delta + "/bucket_00001",
+                                     std::filesystem::last_write_time(delta));
+    Sweep();
+    EXPECT_THAT(Suspension(), IsOk());
   }
 }
 
