@@ -10,12 +10,15 @@
 namespace skep::state {
 namespace {
 
-// Hive's lists name each aborted id, so they must stay short.
-std::vector<int64_t> NewestIds(const IdSet& ids) {
-  constexpr size_t kMaxIds = 500;
+// Registering the same files again needs all that may still be on disk.
+constexpr size_t kMaxRememberedIds = 100'000;
+// Hive's lists name each aborted id, so a new table's must stay short.
+constexpr size_t kMaxInheritedIds = 500;
+
+std::vector<int64_t> NewestIds(const IdSet& ids, size_t limit) {
   std::vector<int64_t> newest;
   for (auto it = ids.intervals().rbegin(); it != ids.intervals().rend(); ++it) {
-    for (int64_t id = it->last; id >= it->first && newest.size() < kMaxIds; --id) {
+    for (int64_t id = it->last; id >= it->first && newest.size() < limit; --id) {
       newest.push_back(id);
     }
   }
@@ -28,7 +31,8 @@ std::vector<int64_t> NewestIds(const IdSet& ids) {
 void RetiredLocations::Retire(const TableRow& table, const IdSet& aborted, Unit& unit) {
   const bool owned_files = !table.location.empty() && IsTrue(table.properties, kPurgeProperty);
   if (table.next_write_id == WriteId(1) && !owned_files) return;
-  Save({table.location, table.next_write_id, NewestIds(aborted), unit.seq()}, unit);
+  Save({table.location, table.next_write_id, NewestIds(aborted, kMaxRememberedIds), unit.seq()},
+       unit);
   if (rows_.size() <= kMaxLocations) return;
   const auto oldest =
       std::min_element(rows_.upper_bound(""), rows_.end(), [](const auto& a, const auto& b) {
@@ -80,7 +84,7 @@ IdSet RetiredLocations::Inherit(TableRow& table, Unit& unit) {
   IdSet aborted;
   for (const RetiredLocationRow* row : Overlapping(table.location)) {
     table.next_write_id = std::max(table.next_write_id, row->next_write_id);
-    for (const int64_t id : row->aborted_write_ids) {
+    for (const int64_t id : NewestIds(IdSet::Of(row->aborted_write_ids), kMaxInheritedIds)) {
       if (id >= own_next.value()) aborted.Add(id);
     }
   }

@@ -133,6 +133,19 @@ TEST_F(FileRecordTest, AReplicaAdoptsItsSourcesWriteIdsAtAUsedLocation) {
   }
 }
 
+TEST(RetiredLocationsTest, TheIdsThatARestoreSkipsDoNotHideAnOlderAbort) {
+  IdSet aborted{2};
+  aborted.AddRange(4, 10'003);
+  RetiredLocations retired;
+  Unit unit{CommitSeq(1)};
+  retired.Retire({.location = "/w/t", .next_write_id = WriteId(10'004)}, aborted, unit);
+  EXPECT_EQ(retired.AbortedAt("/w/t"), aborted);
+  TableRow table{.location = "/w/t"};
+  IdSet newest;
+  newest.AddRange(9'504, 10'003);
+  EXPECT_EQ(retired.Inherit(table, unit), newest);
+}
+
 TEST(RetiredLocationsTest, TheOldestLocationIsRetiredEverywhere) {
   RetiredLocations retired;
   for (int64_t i = 0; i <= int64_t{RetiredLocations::kMaxLocations}; ++i) {
