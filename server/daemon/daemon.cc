@@ -169,10 +169,8 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
 }
 
 void Daemon::KeepReviewingWatermarks(Executor& executor) {
-  server_->port().Run([this](state::State& state, state::Now, state::Unit& unit) {
-    watermarks_->Review(state);
-    state.files().ForgetEarlyWriteIds(unit);
-  });
+  server_->port().Run(
+      [this](state::State& state, state::Now, state::Unit&) { watermarks_->Review(state); });
   executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
                   [this, &executor] { KeepReviewingWatermarks(executor); });
 }

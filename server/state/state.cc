@@ -52,6 +52,7 @@ void State::Seal(Unit& unit) {
     const TableId id = table.id;
     s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);
     s.files.ForgetTable(id);
+    s.parts.files.ForgetEarlyWriteIds(id, unit);
     s.history.ForgetTable(id);
     s.undrop_errors.erase(id);
     s.attachments.ForgetTable(id);

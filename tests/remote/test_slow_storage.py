@@ -146,6 +146,11 @@ class LargeTable(SlowStorageTest):
             self.fails(error, *read)
             self.daemon.stop(signal.SIGKILL)
         self.server.faults.clear()
+        self.server.inject("/denied/p=5/", lambda _: s3_error(403, "AccessDenied"), times=10**6)
+        self.start_daemon()
+        self.ctl("compact", f"{table}/p=0", "--type", "major", "--timeout", "2m")  # waits for the check
+        self.stop_daemon()
+        self.server.faults.clear()
         self.start_daemon()
         self.fails("TABLE_AHEAD_OF_STORE", *read)
         self.ctl("drop", "table", table, "--yes")

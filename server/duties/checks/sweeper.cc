@@ -206,6 +206,7 @@ void Sweeper::Audit() {
       [table, lists_all = current_.lists_all](state::State& state, state::Now, state::Unit& unit) {
         if (lists_all) {
           state.files().SuspendTable(table, absl::OkStatus());
+          state.files().ForgetEarlyWriteIds(table, unit);
           state.files().BeginRecording(table, unit);
         }
         return state.files().StoredPartitions(table);

@@ -162,8 +162,8 @@ absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
     SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, since));
     if (!is_older) return absl::OkStatus();
     const std::string why = fmt::format(
-        "was there before this server issued write id {} (if only the times are wrong, touch it "
-        "and its files)",
+        "was there before this server issued write id {} (if you are sure that a client of this "
+        "server wrote it, its times are wrong: touch it and its files)",
         write_id);
     return AheadOfStore(view, path, why);
   });

@@ -111,7 +111,7 @@ struct TableView {
   // The partitions where a compaction may have left files, and those of them where it will go on.
   std::set<std::string> interrupted = {};
   std::set<std::string> resuming = {};
-  // Until the table passes its check: the first write id of each period in which it was
+  // Until the sweeper has listed the whole table: the first write id of each period in which it was
   // provisional, and when that period began by the storage's clock.
   std::map<int64_t, Timestamp> early_write_ids = {};
 };

@@ -103,8 +103,7 @@ class Files {
   void NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_since, Unit& unit);
   // As in TableView.
   std::map<int64_t, Timestamp> EarlyWriteIds(TableId table) const;
-  // Forgets those of the tables that are in service or gone.
-  void ForgetEarlyWriteIds(Unit& unit);
+  void ForgetEarlyWriteIds(TableId table, Unit& unit);
   // From now on `ids` count as committed. No directory may hold rows of them.
   void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);
   // If snapshots list many aborted transactions, stops listing those below the oldest open one,

@@ -5,7 +5,6 @@
 #include "server/state/catalog/catalog.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
 
@@ -82,20 +81,16 @@ void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_si
 
 std::map<int64_t, Timestamp> Files::EarlyWriteIds(TableId table) const {
   std::map<int64_t, Timestamp> ids;
-  if (!impl_->suspended.contains(table)) return ids;
   for (const auto& [since, first] :
        impl_->attachments.GetAll(kEarlyWriteIdKey, table.ToString() + "."))
     DecodeStored(since, ids[first]);
   return ids;
 }
 
-void Files::ForgetEarlyWriteIds(Unit& unit) {
-  Impl& s = *impl_;
-  for (const auto& [name, first] : s.attachments.GetAll(kEarlyWriteIdKey)) {
-    const TableId table(ParseInt64(name.substr(0, name.find('.'))).value_or(0));
-    if (!s.suspended.contains(table) || s.registry.Find(table) == nullptr)
-      s.attachments.Set(kEarlyWriteIdKey, name, std::nullopt, unit);
-  }
+void Files::ForgetEarlyWriteIds(TableId table, Unit& unit) {
+  const std::string start = table.ToString() + ".";
+  for (const auto& [since, first] : impl_->attachments.GetAll(kEarlyWriteIdKey, start))
+    impl_->attachments.Set(kEarlyWriteIdKey, start + since, std::nullopt, unit);
 }
 
 void Files::ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit) {

@@ -131,10 +131,6 @@ class ProvisionalTableTest : public TableCheckerTest {
   void Restart() {
     checks_->watermarks.Review(state());
     world_.executor.RunReady();
-    world_.port.Do([](state::State& s, state::Now, state::Unit& unit) {
-      s.files().ForgetEarlyWriteIds(unit);
-      return true;
-    });
     AwaitLaterFileTimes();
     world_.port.Restart();
     checks_.emplace(world_);
@@ -242,13 +238,13 @@ TEST_F(ProvisionalTableTest, AWriterThatDeclaresNoPartitionsWaitsForTheCheck) {
   EXPECT_THAT(TryToGetWriteId(), IsOk());
 }
 
-TEST_F(ProvisionalTableTest, EarlyWriteIdsAreKeptUntilTheCheckPasses) {
+TEST_F(ProvisionalTableTest, EarlyWriteIdsAreKeptUntilAWholeSweep) {
   Restart();
   Write(/*commits=*/true);
   Write(/*commits=*/true);
   Restart();
   EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::ElementsAre(::testing::Key(4)));
-  FinishCheck();
+  Sweep();
   Restart();
   EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::IsEmpty());
 }
