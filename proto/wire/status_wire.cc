@@ -17,7 +17,7 @@ namespace {
 constexpr char kDomain[] = "skep.v1";
 // What a reply may carry: message and metadata travel twice (once as the plain text of HTTP/2
 // trailers, once in the binary details, a third larger in base64), all within 8 KiB.
-constexpr size_t kMaxMessage = 900;
+constexpr size_t kMaxMessageOnWire = 3900;
 constexpr size_t kMaxMetadataValue = 400;
 constexpr size_t kMaxMetadata = 1600;
 
@@ -28,6 +28,19 @@ std::string Cut(std::string_view text, size_t max) {
   size_t end = max - 3;
   while (end > 0 && (static_cast<unsigned char>(clean[end]) & 0xC0) == 0x80) --end;
   return clean.substr(0, end) + "…";
+}
+
+// The trailer spends three bytes on each that is not printable ASCII, so 900 to 1,670 bytes fit.
+std::string CutMessage(std::string_view text) {
+  const std::string clean = WireText(text);
+  size_t fitting = 0;
+  size_t trailer = 0;
+  for (const char byte : clean) {
+    trailer += byte >= ' ' && byte <= '~' && byte != '%' ? 1 : 3;
+    if (trailer + (fitting + 1) * 4 / 3 > kMaxMessageOnWire) break;
+    ++fitting;
+  }
+  return Cut(clean, fitting);
 }
 
 std::optional<std::chrono::milliseconds> WaitFor(ErrorReason reason) {
@@ -95,7 +108,7 @@ void ToProto(const absl::Status& from, google::rpc::Status* to) {
   to->Clear();
   if (from.ok()) return;
   const ErrorReason given = ReasonOf(from);
-  to->set_message(Cut(MessageOf(from), kMaxMessage));
+  to->set_message(CutMessage(MessageOf(from)));
   if (given == ErrorReason::kUnspecified &&
       (absl::IsDeadlineExceeded(from) || absl::IsCancelled(from))) {
     to->set_code(static_cast<int32_t>(from.code()));

@@ -223,8 +223,8 @@ class Scan {
     std::string places;
     if (!directories.empty()) {
       places = fmt::format(
-          ". The aborted ids have the directories {}. If another system committed any of them, "
-          "move out the uncommitted directories and use the second list",
+          ". If another system committed any directories of the aborted ids, move out the others "
+          "and use the second list. The directories are {}",
           ListFirst(directories, 10));
     }
     const auto list = [&](const IdSet& ids) {

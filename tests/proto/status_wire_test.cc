@@ -164,5 +164,18 @@ TEST(StatusWire, LongTextsAreCutBelowWhatMetadataMayHold) {
   EXPECT_THAT(FromGrpc(wire), HasReason(ErrorReason::kInvalidRequest));
 }
 
+TEST(StatusWire, AnAsciiMessageMayBeLonger) {
+  ErrorMetadata metadata;
+  for (int i = 0; i < 50; ++i) metadata["field" + std::string(i, '_')] = std::string(390, 'x');
+  const auto send = [&](const std::string& message) {
+    return ToGrpc(MakeError(ErrorReason::kInvalidRequest, message, metadata));
+  };
+  const std::string fits(1'600, 'x');
+  EXPECT_EQ(MessageOf(FromGrpc(send(fits))), fits);
+  const grpc::Status cut = send(std::string(20'000, 'x'));
+  EXPECT_LT(cut.error_message().size() + cut.error_details().size() * 4 / 3, 7'800u);
+  EXPECT_EQ(send(std::string(20'000, '%')).error_message().size(), 900u);
+}
+
 }  // namespace
 }  // namespace skep::wire
