@@ -344,6 +344,7 @@ void Daemon::StartDuties() {
     options.scrubber = {settings_.scrub.interval, settings_.scrub.rate, note_scrub,
                         settings_.scrub.max_rate, settings_.scrub.cold_storage};
   }
+  if (options.sweeper) options.sweeper->watermarks = watermarks_.get();
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);
   if (const auto failover = backend_.Failover()) options.worker.name = failover->name;

@@ -6,6 +6,7 @@
 
 #include "server/duties/checks/content_audit.h"
 #include "server/duties/checks/file_audit.h"
+#include "server/duties/checks/table_survey.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/backoff.h"
 #include "storage/base/log.h"
@@ -97,6 +98,10 @@ void Cleaner::CleanEntry(const Task& task) {
   absl::StatusOr<PartitionAudit> audit =
       AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);
   if (!audit.ok()) return Retry(task.clean, dir, MessageOf(audit.status()));
+  // The table's check may have left out this partition.
+  const absl::Status own =
+      CheckEarlyWriteIds(fs_, {{task.record.partition, {.listing = audit->listing}}}, task.now);
+  if (!own.ok()) return Retry(task.clean, dir, MessageOf(own));
   update_ = std::move(audit->update);
   if (update_.damage && !update_.damage->ok()) {
     return Retry(task.clean, dir, MessageOf(*update_.damage));

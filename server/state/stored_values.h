@@ -57,8 +57,8 @@ inline constexpr StoredKey<int64_t> kReplicationRunKey{"skep.run."};
 inline constexpr StoredKey<Timestamp> kReplicaRoundKey{"skep.round."};  // by "STORE.DB.TABLE"
 // By Thrift client: the write batch that noted it.
 inline constexpr StoredKey<int64_t> kCapableClientKey{"skep.client:"};
-// By "TABLE.TIME": the first write id that a provisional table issued after that time in
-// milliseconds, which is from the storage's clock.
+// By "TABLE.TIME": the first write id that a table with unchecked directories issues after that
+// time in milliseconds, which is from the storage's clock.
 inline constexpr StoredKey<int64_t> kEarlyWriteIdKey{"skep.early."};
 
 // A number that cannot be read counts as 0.

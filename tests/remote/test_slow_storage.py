@@ -80,6 +80,21 @@ class ChecksOnDemand(SlowStorageTest):
         del self.server.objects[stray]
         wait_for(lambda: self.try_ctl(*insert).returncode == 0, "the next check")
 
+    def test_a_foreign_delta_in_a_denied_partition_survives_an_aborted_write(self) -> None:
+        table = "long" * 30
+        self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (1, 1)")
+        self.stop_daemon()
+        foreign = f"warehouse/default.db/{table}/p=1/delta_0000002_0000002_0000/bucket_00000"
+        self.server.objects[foreign] = b"ORC", time.time()
+        self.server.inject(f"/{table}/p=1/|PUT .*[.]clock", lambda _: s3_error(403, "AccessDenied"), times=10**6)
+        self.start_daemon()
+        self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (2, 2); ROLLBACK")
+        self.server.faults.clear()
+        wait_for(lambda: f"{table} is ahead" in (self.home / "log").read_text(), "the sweeper")
+        self.fails("are another system's", "read", f"default.{table}")
+        del self.server.objects[foreign]
+        wait_for(lambda: self.try_ctl("read", f"default.{table}").returncode == 0, "the next check")
+
 
 class Queries(SlowStorageTest):
     def test_partitions_are_opened_together_and_each_file_once(self) -> None:

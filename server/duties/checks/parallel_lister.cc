@@ -14,6 +14,7 @@ struct ParallelLister::Request {
   Done done;
   int tasks = 1;  // posted or running
   absl::Status status = absl::OkStatus();
+  absl::Status refusal = absl::OkStatus();
 };
 
 void ParallelLister::List(std::string location,
@@ -37,7 +38,7 @@ void ParallelLister::ListNext(const std::shared_ptr<Request>& request) {
         return;
       }
       lock.Release();
-      return request->done(request->status);
+      return request->done(request->status.ok() ? request->refusal : request->status);
     }
     partition = std::move(request->waiting.back());
     request->waiting.pop_back();
@@ -52,8 +53,9 @@ void ParallelLister::ListNext(const std::shared_ptr<Request>& request) {
   const absl::MutexLock lock(&mutex_);
   if (entries.ok()) {
     request->visit(partition, *entries);
-  } else if (partition.empty() ||
-             (!absl::IsNotFound(entries.status()) && !IsRefusedRead(entries.status()))) {
+  } else if (IsRefusedRead(entries.status())) {
+    request->refusal.Update(entries.status());
+  } else if (partition.empty() || !absl::IsNotFound(entries.status())) {
     request->status.Update(entries.status());
   }
   post();

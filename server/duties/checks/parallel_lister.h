@@ -30,7 +30,8 @@ class ParallelLister {
   ParallelLister(Executor& executor, fs::FileSystem& fs) : executor_(executor), fs_(fs) {}
 
   // `partitions` are directories below `location`; the empty name is `location` itself, and the
-  // only one that must exist and be readable. `done` runs on the executor, with the first error.
+  // only one that must exist. `done` runs on the executor, with the first error. A refused read
+  // does not stop the other listings, and any other error takes its place.
   void List(std::string location, std::vector<std::string> partitions, Visit visit, Done done);
 
  private:

@@ -128,7 +128,18 @@ absl::StatusOr<TableSurvey> Sweeper::Survey(Visit& visit) {
   const auto stop = [this] { return stopping(); };
   if (current_.lists_all) {
     visit.listed_all = visit.began;
-    return SurveyTable(fs_, target, stop, target.suspended_at ? &current_.refusal : nullptr);
+    absl::Status first;
+    const auto is_refused = [&](const std::string& dir) {
+      if (!fs::IsInside(target.location, dir)) return false;  // the table has moved
+      const absl::Status status = fs_.List(dir).status();
+      first.Update(status);
+      return IsRefusedRead(status) && !stop();
+    };
+    // The visit could neither clean nor check anything new.
+    if (!target.suspended_at && std::ranges::all_of(visit.unlisted, is_refused) && !first.ok())
+      return first;
+    visit.unlisted.clear();
+    return SurveyTable(fs_, target, stop, &current_.refusals);
   }
   return SurveyPartitions(
       fs_, target.location, visit.ActivePartitions(clock_.Now() - target.retention.trash), stop);
@@ -166,22 +177,36 @@ void Sweeper::VisitNext() {
 }
 
 void Sweeper::Judge(bool in_service) {
-  auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusal] = current_;
+  auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
   suspension = JudgeSurvey(fs_, target, survey, facts);
   // A partial survey is enough to suspend the table, but not to clean it.
-  if (!refusal.ok()) survey = refusal;
+  const bool is_partial = survey.ok() && !refusals.first.ok();
+  if (is_partial) survey = refusals.first;
   if (survey.ok() && links_) {
     // Such a link also makes the table seem ahead of the store.
     absl::Status linked = CheckLinks(*links_, target, *survey);
     if (!linked.ok()) suspension = std::move(linked);
   }
   resumed_ |= was_suspended && suspension.ok();
+  if (is_partial && suspension.ok()) return AdmitUnlisted();
   if (!survey.ok() || !suspension.ok()) return Conclude();
   Audit();
+}
+
+void Sweeper::AdmitUnlisted() {
+  visits_[current_.target.id].unlisted = std::move(current_.refusals.directories);
+  if (!current_.target.suspended_at || options_.watermarks == nullptr) return Conclude();
+  AskStatus(
+      [admit = options_.watermarks->AdmitUnlisted(current_.facts.table)](
+          state::State& state, state::Now, state::Unit& unit) {
+        admit(state, unit);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status& status) { status.ok() ? Conclude() : Finish(status); });
 }
 
 // All files are verified once per quiet interval, and those of used partitions hourly. In between,
@@ -326,7 +351,7 @@ void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locati
 }
 
 void Sweeper::Conclude() {
-  const auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusal] = current_;
+  const auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
   if (survey.ok() && lists_all) visit.empty_dirs = EmptyDirectories(*survey, facts);
@@ -338,8 +363,9 @@ void Sweeper::Conclude() {
     if (lists_all) expired = TakeExpiredAborts(*survey, facts, visit);
   }
   if (!problem.ok() && MessageOf(problem) != visit.problem) {
-    Log(suspension.ok() ? LogLevel::kWarn : LogLevel::kError,
-        suspension.ok() ? "sweep.failed" : "table.suspended",
+    const bool serves = suspension.ok() || (!target.suspended_at && state::ProgressOf(suspension));
+    Log(serves ? LogLevel::kWarn : LogLevel::kError,
+        serves ? "sweep.failed" : "table.suspended",
         {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
   }
   visit.problem = MessageOf(problem);

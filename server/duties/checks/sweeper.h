@@ -12,6 +12,7 @@
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/sweep_schedule.h"
 #include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/watermarks.h"
 #include "server/duties/duty.h"
 #include "server/state/history/history.h"
 #include "storage/compact/clean.h"
@@ -35,6 +36,7 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
+    Watermarks* watermarks = nullptr;  // admit the tables that cannot be listed whole
   };
 
   // The references must outlive the sweeper.
@@ -45,6 +47,7 @@ class Sweeper final : public Duty {
   struct Visit : SweepSchedule {
     bool free_of_aborted_outputs = false;
     std::optional<MonoTime> compacted;  // for skep.erase.within
+    std::vector<std::string> unlisted;  // the refused directories, if all others have passed
   };
 
   // The visit under way.
@@ -56,7 +59,7 @@ class Sweeper final : public Duty {
     absl::Status suspension;
     std::set<std::string> damaged;
     state::TrashLimits trash;
-    absl::Status refusal = absl::OkStatus();  // of a directory that the survey left out
+    Refusals refusals = {};
   };
 
   void Pass() override;
@@ -65,6 +68,7 @@ class Sweeper final : public Duty {
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
   void Judge(bool in_service);
+  void AdmitUnlisted();
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();

@@ -134,6 +134,19 @@ TableChecker::Target TableChecker::TargetOf(const state::State& state, TableId t
           .suspended_at = tables_.at(table).highest_txn};
 }
 
+// Leaves out what only the table's clients may list.
+void TableChecker::List(const Target& target,
+                        std::vector<std::string> directories,
+                        ParallelLister::Visit visit,
+                        ParallelLister::Done done) {
+  auto finish = [this, table = target.id, done = std::move(done)](absl::Status status) mutable {
+    if (!IsRefusedRead(status)) return done(std::move(status));
+    InLoop(table, [this, table](state::State&) { tables_.at(table).has_unlisted = true; });
+    done(absl::OkStatus());
+  };
+  lister_.List(target.location, std::move(directories), std::move(visit), std::move(finish));
+}
+
 // Finds the leaf directories, registered or not, one level at a time.
 void TableChecker::Descend(const Target& target,
                            size_t level,
@@ -145,8 +158,8 @@ void TableChecker::Descend(const Target& target,
                   });
   }
   auto children = std::make_shared<std::vector<std::string>>();
-  lister_.List(
-      target.location,
+  List(
+      target,
       std::move(directories),
       [children](const std::string& parent, const std::vector<fs::DirEntry>& entries) {
         for (const fs::DirEntry& entry : entries) {
@@ -175,7 +188,7 @@ void TableChecker::CheckLeaves(const state::State& state,
         std::move(unknown),
         [this, target, known = std::move(known)](state::State& now,
                                                  const absl::Status& verdict) mutable {
-          if (!verdict.ok()) return Concluding(target.id)(now, verdict);
+          if (!verdict.ok()) return Conclude(now, target.id, verdict);
           absl::Status partial = NotChecked(target.id, target.name, CheckProgress::kPartial);
           if (const auto since = state::ProvisionalSince(now.files().CheckNotSuspended(target.id)))
             partial = state::MarkProvisional(partial, *since);
@@ -204,8 +217,8 @@ void TableChecker::CheckAsked(const state::State& state,
 
 void TableChecker::Check(const Target& target, std::vector<std::string> partitions, Then then) {
   auto survey = std::make_shared<TableSurvey>();
-  lister_.List(
-      target.location,
+  List(
+      target,
       std::move(partitions),
       [survey](const std::string& partition, const std::vector<fs::DirEntry>& entries) {
         survey->emplace(partition, SurveyDirectory(entries));
@@ -250,9 +263,21 @@ void TableChecker::InLoop(TableId table, absl::AnyInvocable<void(state::State&)>
 
 TableChecker::Then TableChecker::Concluding(TableId table) {
   return [this, table](state::State& state, const absl::Status& verdict) {
-    tables_.at(table).running = false;
-    Report(state, table, verdict);
+    if (!verdict.ok() || !tables_.at(table).has_unlisted || options_.watermarks == nullptr)
+      return Conclude(state, table, verdict);
+    executor_.Post([this, table, row = *state.catalog().FindTable(table)] {
+      port_.Run(
+          [admit = options_.watermarks->AdmitUnlisted(row)](
+              state::State& now, state::Now, state::Unit& unit) { admit(now, unit); },
+          [](const absl::Status&) {});  // a full store must not keep the table from being read
+      InLoop(table, [this, table](state::State& now) { Conclude(now, table, absl::OkStatus()); });
+    });
   };
+}
+
+void TableChecker::Conclude(state::State& state, TableId table, const absl::Status& verdict) {
+  tables_.at(table).running = false;
+  Report(state, table, verdict);
 }
 
 void TableChecker::Report(state::State& state, TableId table, const absl::Status& suspension) {

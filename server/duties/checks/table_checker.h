@@ -70,6 +70,7 @@ class TableChecker {
   struct Entry {
     TxnId highest_txn;  // at the start
     bool running = false;
+    bool has_unlisted = false;               // a directory that the server may not read
     std::map<std::string, bool> asked = {};  // partitions, and whether each has passed
     std::vector<std::weak_ptr<Waiter>> waiters = {};
   };
@@ -77,6 +78,10 @@ class TableChecker {
   using Then = absl::AnyInvocable<void(state::State&, const absl::Status&)>;
 
   Target TargetOf(const state::State& state, TableId table) const;
+  void List(const Target& target,
+            std::vector<std::string> directories,
+            ParallelLister::Visit visit,
+            ParallelLister::Done done);
   void Descend(const Target& target, size_t level, std::vector<std::string> directories);
   void CheckLeaves(const state::State& state, const Target& target, std::vector<std::string> all);
   void CheckAsked(const state::State& state, TableId table, std::vector<std::string> partitions);
@@ -84,6 +89,7 @@ class TableChecker {
   void Judge(const Target& target, absl::StatusOr<TableSurvey> survey, Then then);
   void InLoop(TableId table, absl::AnyInvocable<void(state::State&)> command);
   Then Concluding(TableId table);
+  void Conclude(state::State& state, TableId table, const absl::Status& verdict);
   void Report(state::State& state, TableId table, const absl::Status& suspension);
 
   const Options options_;

@@ -26,15 +26,20 @@ namespace {
 
 // The server's own abort of such an id says nothing about another system's write.
 std::string AdviceOnReusedIds(const state::TableView& view) {
-  if (view.early_write_ids.empty()) return "";
-  std::vector<std::string> ranges;
-  for (const auto& [first, since] : view.early_write_ids)
-    ranges.push_back(fmt::format("from {} since {}", first, FormatRfc3339(since)));
+  std::vector<std::string> periods;
+  const auto& early = view.early_write_ids;
+  for (auto next = early.begin(); next != early.end();) {
+    const auto& [first, since] = *next++;
+    const int64_t end = next == early.end() ? view.table.next_write_id.value() : next->first;
+    if (first < end && view.write_ids.ids.RangeValidity(first, end - 1) != RangeAnswer::kAll)
+      periods.push_back(fmt::format("from {} since {}", first, FormatRfc3339(since)));
+  }
+  if (periods.empty()) return "";
   return fmt::format(
-      ". This server has issued write ids {}; note that time. Another system may have used them "
-      "earlier. If `register` reports such an id as aborted, move out any of its directories "
-      "written at or after that time, and count it as committed in --write-ids",
-      JoinText(ranges, " and "));
+      ". If `register` reports aborted write ids, it needs you to tell who wrote their "
+      "directories. So note that this server has issued write ids {}; older directories with such "
+      "ids are another system's",
+      JoinText(periods, " and "));
 }
 
 absl::Status AheadOfStore(const state::TableView& view,
@@ -127,8 +132,9 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
     if (!entry.skip && entry.kind != fs::EntryKind::kDirectory) paths.push_back(entry.path);
     return absl::OkStatus();
   };
-  const auto on_failure = [](const absl::Status& error, const std::string&) {
-    return fs::IgnoreNotFound(error);
+  const auto on_failure = [has_rename](const absl::Status& error, const std::string&) {
+    // The directory's own time must do if only its writer may open it.
+    return has_rename && IsRefusedRead(error) ? absl::OkStatus() : fs::IgnoreNotFound(error);
   };
   SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, dir, visit, on_failure));
   for (const std::string& path : paths) {
@@ -137,36 +143,6 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
     if (info.ok() && info->modified < time) return true;
   }
   return false;
-}
-
-// Finds what was ahead of the store until a provisional table issued the same write id. Such a
-// directory is older than the period in which the id was issued.
-absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
-                                const TableSurvey& survey,
-                                const state::TableView& view) {
-  const TableRow& table = view.table;
-  const auto& early = view.early_write_ids;
-  if (early.empty() || IsReplica(table)) return absl::OkStatus();
-  std::vector<std::pair<std::string, int64_t>> suspects;
-  for (const auto& [partition, found] : survey) {
-    for (const acid::AcidDir& dir : found.listing.dirs) {
-      if (dir.name.max_write_id < early.begin()->first) continue;
-      suspects.emplace_back(
-          fs::JoinPath(PartitionDirectory(table.location, partition), dir.name.name),
-          dir.name.max_write_id);
-    }
-  }
-  return table::ForEachRequest(table.location, suspects.size(), [&](size_t i) -> absl::Status {
-    const auto& [path, write_id] = suspects[i];
-    const Timestamp since = std::prev(early.upper_bound(write_id))->second;
-    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, since));
-    if (!is_older) return absl::OkStatus();
-    const std::string why = fmt::format(
-        "was there before this server issued write id {} (if you are sure that a client of this "
-        "server wrote it, its times are wrong: touch it and its files)",
-        write_id);
-    return AheadOfStore(view, path, why);
-  });
 }
 
 // Without a record of files, only the write ids show that an empty directory should have some. A
@@ -211,14 +187,15 @@ bool IsRefusedRead(const absl::Status& error) {
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop,
-                                        absl::Status* refusal) {
+                                        Refusals* refusals) {
   TableSurvey survey;
   absl::Status interrupted = absl::CancelledError("the survey was interrupted");
   const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
     if (stop()) return interrupted;
     if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
-    if (dir.level > 0 && refusal != nullptr && IsRefusedRead(dir.entries.status())) {
-      refusal->Update(dir.entries.status());
+    if (refusals != nullptr && IsRefusedRead(dir.entries.status())) {
+      refusals->directories.push_back(dir.path);
+      refusals->first.Update(dir.entries.status());
       return absl::OkStatus();
     }
     if (dir.entries.ok() && dir.level == target.partition_levels)
@@ -253,6 +230,34 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
+absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
+                                const TableSurvey& survey,
+                                const state::TableView& view) {
+  const TableRow& table = view.table;
+  const auto& early = view.early_write_ids;
+  if (early.empty() || IsReplica(table)) return absl::OkStatus();
+  std::vector<std::pair<std::string, int64_t>> suspects;
+  for (const auto& [partition, found] : survey) {
+    for (const acid::AcidDir& dir : found.listing.dirs) {
+      if (dir.name.max_write_id < early.begin()->first) continue;
+      suspects.emplace_back(
+          fs::JoinPath(PartitionDirectory(table.location, partition), dir.name.name),
+          dir.name.max_write_id);
+    }
+  }
+  return table::ForEachRequest(table.location, suspects.size(), [&](size_t i) -> absl::Status {
+    const auto& [path, write_id] = suspects[i];
+    const Timestamp since = std::prev(early.upper_bound(write_id))->second;
+    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, since));
+    if (!is_older) return absl::OkStatus();
+    const std::string why = fmt::format(
+        "was there before this server issued write id {} (if you are sure that a client of this "
+        "server wrote it, its times are wrong: touch it and its files)",
+        write_id);
+    return AheadOfStore(view, path, why);
+  });
+}
+
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
@@ -264,12 +269,11 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view, highest_txn));
     error = CheckEarlyWriteIds(fs, *survey, view);
     if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
+  } else if (!target.suspended_at) {
+    return absl::OkStatus();  // a table that has passed once stays in service
   }
-  // A table that has passed once stays in service. So does one that only its clients may list.
-  const bool refused = IsRefusedRead(error);
-  if (!target.suspended_at || (refused && !survey.ok())) return absl::OkStatus();
   constexpr auto kFailed = state::CheckProgress::kFailed;
-  if (refused) {
+  if (IsRefusedRead(error)) {
     const std::string message =
         fmt::format("{} cannot be checked against the store ({}); let skepd read that path",
                     target.name.ToString(),

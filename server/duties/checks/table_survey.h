@@ -34,13 +34,18 @@ using TableSurvey = std::map<std::string, SurveyedDirectory>;
 // Whether the storage answered, but did not let the server read.
 bool IsRefusedRead(const absl::Status& error);
 
+struct Refusals {
+  std::vector<std::string> directories;
+  absl::Status first;
+};
+
 // Lists each partition once. Errors: NOT_FOUND if the table's directory is missing; CANCELLED once
-// `stop` returns true; those of listing. If `refusal` is not null, it gets the first refused read
-// below the table's directory, and such directories are left out.
+// `stop` returns true; those of listing. If `refusals` is not null, it gets the refused reads, and
+// their directories are left out.
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop,
-                                        absl::Status* refusal = nullptr);
+                                        Refusals* refusals = nullptr);
 
 // The same for some partitions. One without a directory counts as empty.
 absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
@@ -51,7 +56,14 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
 
-// Why the table must be suspended, or OK. `view` must be newer than `survey`.
+// Finds what was ahead of the store until the same write id was issued early. Such a directory is
+// older than the period in which the id was issued. Errors: kTableAheadOfStore; those of reading.
+absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
+                                const TableSurvey& survey,
+                                const state::TableView& view);
+
+// Why the table must be suspended, or OK. An error with a CheckProgress only keeps a table that is
+// in service from being cleaned. `view` must be newer than `survey`.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,

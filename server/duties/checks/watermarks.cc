@@ -137,16 +137,32 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
 }
 
-std::optional<Timestamp> Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
-  if (options_.is_restored || !Agrees(table, highest_txn)) return std::nullopt;
-  const std::string probe = PathOf(table) + ".clock";
-  if (!fs_.RemoveFile(probe).ok()) return std::nullopt;
+std::optional<Timestamp> Watermarks::ReadStorageClock(const TableRow& table) {
   // Some storage, such as S3, keeps whole seconds.
   clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
-  if (!fs::WriteSmallFile(fs_, probe, "").ok()) return std::nullopt;
+  const std::string path = PathOf(table);
+  const std::string probe = fmt::format("{}.clock{}", path, clock_reads_++);
+  if (path.empty() || !ReplaceWatermark(fs_, probe, "\n").ok()) return std::nullopt;
   const absl::StatusOr<fs::FileInfo> written = fs_.Stat(probe);
   Put(probe, "");
   return written.ok() ? std::optional(written->modified) : std::nullopt;
+}
+
+std::optional<Timestamp> Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
+  if (options_.is_restored || !Agrees(table, highest_txn)) return std::nullopt;
+  return ReadStorageClock(table);
+}
+
+std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlisted(const TableRow& table) {
+  if (!IsTransactional(table.kind) || IsReplica(table)) return [](state::State&, state::Unit&) {};
+  // A server that may not list the storage may be unable to write to it too.
+  const Timestamp started = clock_.Now() - std::chrono::floor<std::chrono::milliseconds>(
+                                               clock_.MonoNow() - options_.started);
+  const Timestamp since = ReadStorageClock(table).value_or(started);
+  return [id = table.id, since](state::State& state, state::Unit& unit) {
+    if (const TableRow* const row = state.catalog().FindTable(id))
+      state.files().NoteEarlyWriteId(id, row->next_write_id, since, unit);
+  };
 }
 
 void Watermarks::Flush(std::chrono::milliseconds limit) {

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -49,6 +51,9 @@ class Watermarks {
   // Returns the time by the storage's clock if the table may be used provisionally. All that was
   // written before the start is older. `highest_txn` is the store's at the start.
   std::optional<Timestamp> Admit(const TableRow& table, TxnId highest_txn);
+  // For a table whose check passes although it has left out a directory. Reads the storage's clock,
+  // and returns what the loop must run before the table goes into service.
+  std::function<void(state::State&, state::Unit&)> AdmitUnlisted(const TableRow& table);
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
 
@@ -56,6 +61,7 @@ class Watermarks {
   // Empty for a table outside the roots.
   std::string PathOf(const TableRow& table) const;
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
+  std::optional<Timestamp> ReadStorageClock(const TableRow& table);
   void Update(const state::State& state, TableId table, bool changed);
   // Empty `contents` remove the file.
   void Put(const std::string& path, std::string contents);
@@ -71,6 +77,7 @@ class Watermarks {
   Clock& clock_;
   fs::FileSystem& fs_;
   std::map<TableId, Kept> kept_;  // used on the loop's thread
+  std::atomic<int> clock_reads_ = 0;
   absl::Mutex mutex_;
   std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
   bool idle_ ABSL_GUARDED_BY(mutex_) = true;

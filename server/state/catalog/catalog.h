@@ -112,7 +112,7 @@ struct TableView {
   std::set<std::string> interrupted = {};
   std::set<std::string> resuming = {};
   // Until the sweeper has listed the whole table: the first write id of each period in which it was
-  // provisional, and when that period began by the storage's clock.
+  // used unchecked, and when that period began by the storage's clock.
   std::map<int64_t, Timestamp> early_write_ids = {};
 };
 

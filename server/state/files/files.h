@@ -99,8 +99,9 @@ class Files {
   // with OK. Not stored: the table's directories are checked again at every start.
   void SuspendTable(TableId table, const absl::Status& why);
   absl::Status CheckNotSuspended(TableId table) const;
-  // Stores what the check of a provisional table needs to tell its writes from another system's.
-  void NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_since, Unit& unit);
+  // Stores that the write ids from `id` on are issued after `since`, although some directories are
+  // unchecked. A later check can then tell these writes from another system's.
+  void NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit);
   // As in TableView.
   std::map<int64_t, Timestamp> EarlyWriteIds(TableId table) const;
   void ForgetEarlyWriteIds(TableId table, Unit& unit);

@@ -73,10 +73,16 @@ absl::Status State::Impl::CheckNotSuspended(TableId table) const {
   return it == suspended.end() ? absl::OkStatus() : it->second.why;
 }
 
-void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp provisional_since, Unit& unit) {
-  const std::string name = table.ToString() + "." + EncodeStored(provisional_since);
-  if (!impl_->attachments.Get(kEarlyWriteIdKey, name))
-    impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
+void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit) {
+  const std::string start = table.ToString() + ".";
+  const std::string name = start + EncodeStored(since);
+  if (impl_->attachments.Get(kEarlyWriteIdKey, name)) return;
+  // An earlier period that issued no id is of no use.
+  for (const auto& [time, first] : impl_->attachments.GetAll(kEarlyWriteIdKey, start)) {
+    if (first >= id.value())
+      impl_->attachments.Set(kEarlyWriteIdKey, start + time, std::nullopt, unit);
+  }
+  impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
 }
 
 std::map<int64_t, Timestamp> Files::EarlyWriteIds(TableId table) const {

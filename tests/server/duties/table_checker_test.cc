@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 
 #include "server/duties/checks/sweeper.h"
 #include "server/state/table_check.h"
+#include "storage/fs/forwarding_file_system.h"
 #include "tests/server/duties/duty_world.h"
 #include "tests/testing/status_matchers.h"
 
@@ -118,23 +120,44 @@ TEST_F(TableCheckerTest, AFailedCheckIsRepeatedByTheNextCall) {
   EXPECT_THAT(Need(std::nullopt), IsOk());
 }
 
+// The server's view of a storage that only the clients may read whole.
+class DenyingFs final : public fs::ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+  std::set<std::string> denied;
+  int requests = 0;  // in partitions
+
+ private:
+  absl::Status CheckUse(const std::string& path, fs::PathUse /*use*/) override {
+    requests += path.find("/k=") != std::string::npos ? 1 : 0;
+    for (const std::string& dir : denied) {
+      if (path.starts_with(dir)) return MakeError(ErrorReason::kStorageUnreadable, "denied");
+    }
+    return absl::OkStatus();
+  }
+};
+
 // The same table with a watermark. Another system writes to it while the server is down.
 class ProvisionalTableTest : public TableCheckerTest {
  protected:
   void SetUp() override {
     table_ = world_.CreateTable("p", "k int").id;
     for (int k = 1; k <= 3; ++k) world_.InsertOne("p", "k=" + std::to_string(k));
-    checks_.emplace(world_);
+    checks_.emplace(world_, fs_);
   }
 
-  // Kills the server, and runs the next one until the table can be written.
-  void Restart() {
+  void KillAndStart() {
     checks_->watermarks.Review(state());
     world_.executor.RunReady();
     AwaitLaterFileTimes();
     world_.port.Restart();
-    checks_.emplace(world_);
+    checks_.emplace(world_, fs_);
     checks_->checker.SuspendTables(state());
+  }
+
+  // Also runs the next server until the table can be written.
+  void Restart() {
+    KillAndStart();
     checks_->checker.Begin(state(), table_);
     checks_->executor.RunOne();
     world_.executor.RunReady();
@@ -172,25 +195,29 @@ class ProvisionalTableTest : public TableCheckerTest {
   }
 
   void Sweep() {
-    Sweeper sweeper({}, world_.port, world_.executor, world_.clock, world_.fs);
+    Sweeper sweeper = MakeSweeper();
     world_.RunOnce(sweeper);
+  }
+
+  Sweeper MakeSweeper() {
+    return {{.watermarks = &checks_->watermarks}, world_.port, world_.executor, world_.clock, fs_};
   }
 
   absl::Status Suspension() { return state().files().CheckNotSuspended(table_); }
 
   struct Checks {
-    explicit Checks(DutyWorld& world)
+    Checks(DutyWorld& world, fs::FileSystem& fs)
         : executor(world.clock),
           watermarks({.roots = {world.Warehouse()}, .many_partitions = 2},
                      world.executor,
                      world.clock,
-                     world.fs),
-          checker(
-              {.many_partitions = 2, .watermarks = &watermarks}, world.port, executor, world.fs) {}
+                     fs),
+          checker({.many_partitions = 2, .watermarks = &watermarks}, world.port, executor, fs) {}
     testing::ManualExecutor executor;
     Watermarks watermarks;
     TableChecker checker;
   };
+  DenyingFs fs_{world_.fs};
   std::optional<Checks> checks_;
 };
 
@@ -218,6 +245,83 @@ TEST_F(ProvisionalTableTest, OnlyAForeignDeltaSuspendsItAndIsNeverRemoved) {
     }
     ASSERT_THAT(Suspension(), IsOk());
   }
+}
+
+TEST_F(ProvisionalTableTest, AForeignDeltaIsFoundOnceItsDirectoryCanBeListed) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    std::string foreign;
+    for (unsigned starts = 1 + random() % 3; starts > 0; --starts) {
+      fs_.denied = {world_.Dir("p", random() % 2 == 0 ? "k=2" : "")};
+      if (foreign.empty() && random() % 2 == 0)
+        foreign = WriteDelta("k=2", world_.Table("p").next_write_id);
+      KillAndStart();
+      if (random() % 2 == 0) {
+        checks_->checker.Begin(state(), table_);
+        FinishCheck();
+      } else {
+        Sweep();
+      }
+      ASSERT_THAT(Suspension(), IsOk());
+      for (unsigned writes = random() % 3; writes > 0; --writes) Write(random() % 2 == 0);
+    }
+    fs_.denied.clear();
+    if (random() % 2 == 0) fs_.denied = {world_.Dir("p", "k=3")};
+    Sweep();
+    if (!foreign.empty()) {
+      EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+      EXPECT_GT(std::filesystem::remove_all(foreign), 0);
+      Sweep();
+    }
+    ASSERT_THAT(Suspension(), IsOk());
+  }
+}
+
+// A foreign delta has the id of an aborted write, and the check could not see it.
+class UnlistedPartitionTest : public ProvisionalTableTest {
+ protected:
+  void SetUp() override {
+    ProvisionalTableTest::SetUp();
+    world_.InsertOne("p", "k=2");
+    foreign_ = WriteDelta("k=2", WriteId(5));
+    fs_.denied = {world_.Dir("p", "k=2")};
+    KillAndStart();
+    Sweep();
+    Write(/*commits=*/false);
+  }
+
+  std::string foreign_;
+};
+
+TEST_F(UnlistedPartitionTest, TheCleanerKeepsTheDelta) {
+  const CompactionId id = world_.Enqueue("p", "k=2", CompactionType::kMajor);
+  world_.WorkOnce();
+  world_.CleanOnce();
+  EXPECT_THAT(world_.Compaction(id).error, ::testing::HasSubstr("is ahead of the store"));
+  EXPECT_TRUE(std::filesystem::exists(foreign_));
+}
+
+TEST_F(UnlistedPartitionTest, ADeltaThatCannotBeDatedIsLookedAtAgain) {
+  fs_.denied = {foreign_};
+  Sweep();
+  EXPECT_THAT(Suspension(), IsOk());
+  fs_.denied.clear();
+  Sweep();
+  EXPECT_EQ(MetadataOf(Suspension())["path"], foreign_);
+}
+
+TEST_F(UnlistedPartitionTest, TheSweeperOnlyRetriesTheRefusedDirectory) {
+  Sweeper sweeper = MakeSweeper();
+  sweeper.Start();
+  world_.executor.Advance(std::chrono::seconds(1));
+  fs_.requests = 0;
+  world_.executor.Advance(std::chrono::seconds(5));
+  EXPECT_EQ(fs_.requests, 1);
+  fs_.denied.clear();
+  world_.executor.Advance(std::chrono::seconds(5));
+  EXPECT_EQ(MetadataOf(Suspension())["path"], foreign_);
+  world_.Stop(sweeper);
 }
 
 TEST_F(ProvisionalTableTest, APartitionIsCheckedBeforeItsFirstUse) {
