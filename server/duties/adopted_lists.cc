@@ -75,10 +75,11 @@ absl::Status CheckUnambiguous(const std::string& path,
   return Refuse(
       "valid_txns",
       fmt::format(
-          "{} was written by a compaction in transaction {} of another server, and {}, which it "
+          "{} was written by a compaction in transaction {}, and {}, which it "
           "replaces, still exists. Which of them is valid depends on whether that transaction "
-          "committed. Look up transaction {} on that server (SHOW COMPACTIONS, SHOW TRANSACTIONS) "
-          "and give the list of transactions 'HIGH:MIN_OPEN:OPEN,…:ABORTED,…', or 'all' if every "
+          "committed. Look up transaction {} on the server that ran it (SHOW COMPACTIONS, SHOW "
+          "TRANSACTIONS) and give the list of transactions with --txns "
+          "'HIGH:MIN_OPEN:OPEN,…:ABORTED,…', or 'all' if every "
           "compaction of this table was committed",
           Printable(path),
           dir.name.visibility.value(),

@@ -223,8 +223,8 @@ class Scan {
     std::string places;
     if (!directories.empty()) {
       places = fmt::format(
-          ". If another system committed any directories of the aborted ids, move out the others "
-          "and use the second list. The directories are {}",
+          ". If another system has committed under the same ids, move out the directories of the "
+          "aborted writes and use the second list. These ids have the directories {}",
           ListFirst(directories, 10));
     }
     const auto list = [&](const IdSet& ids) {

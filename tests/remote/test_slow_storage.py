@@ -91,7 +91,7 @@ class ChecksOnDemand(SlowStorageTest):
         self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (2, 2); ROLLBACK")
         self.server.faults.clear()
         wait_for(lambda: f"{table} is ahead" in (self.home / "log").read_text(), "the sweeper")
-        self.fails("are another system's", "read", f"default.{table}")
+        self.assertIn("issued write ids from 2 since", self.fails("--ddl FILE`", "read", f"default.{table}"))
         del self.server.objects[foreign]
         wait_for(lambda: self.try_ctl("read", f"default.{table}").returncode == 0, "the next check")
 

@@ -36,8 +36,7 @@ std::string AdviceOnReusedIds(const state::TableView& view) {
   }
   if (periods.empty()) return "";
   return fmt::format(
-      ". If `register` reports aborted write ids, it needs you to tell who wrote their "
-      "directories. So note that this server has issued write ids {}; older directories with such "
+      ". Note for `register` that this server has issued write ids {}; older directories with such "
       "ids are another system's",
       JoinText(periods, " and "));
 }
@@ -46,18 +45,21 @@ absl::Status AheadOfStore(const state::TableView& view,
                           const std::string& path,
                           std::string_view why) {
   const TableRow& table = view.table;
+  // A reply has no room for a long path twice.
+  const std::string location = table.location.size() > 300 ? "TABLE_DIRECTORY" : table.location;
   return MakeError(
       ErrorReason::kTableAheadOfStore,
-      fmt::format("{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}. If "
-                  "there is a newer store, start skepd on that. If the directory does not belong "
-                  "to the table, move it out and wait for the next check. Otherwise save the "
-                  "output of SHOW CREATE TABLE to FILE, run `skepctl drop table {0}` (the files "
-                  "stay), and run `skepctl register table {0} {3} --ddl FILE`{4}",
-                  table.name.ToString(),
-                  Printable(path),
-                  why,
-                  Printable(table.location),
-                  AdviceOnReusedIds(view)),
+      fmt::format(
+          "{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}{4}. If "
+          "there is a newer store, start skepd on that. If the directory does not belong "
+          "to the table, move it out and wait for the next check. Otherwise save the "
+          "output of SHOW CREATE TABLE to FILE, run `skepctl drop table {0}` (the files "
+          "stay), and run `skepctl register table {0} {3} --ddl FILE`",
+          table.name.ToString(),
+          Printable(path),
+          why,
+          Printable(location),
+          AdviceOnReusedIds(view)),
       {{"table", table.name.ToString()}, {"path", path}});
 }
 
