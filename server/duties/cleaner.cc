@@ -101,6 +101,13 @@ void Cleaner::CleanEntry(const Task& task) {
   // The table's check may have left out this partition.
   const absl::Status own =
       CheckEarlyWriteIds(fs_, {{task.record.partition, {.listing = audit->listing}}}, task.now);
+  if (ReasonOf(own) == ErrorReason::kTableAheadOfStore) {
+    port_.Run(
+        [own, table = task.now.table.id](state::State& state, state::Now, state::Unit&) {
+          state.files().SuspendTable(table, own);
+        },
+        [](const absl::Status&) {});
+  }
   if (!own.ok()) return Retry(task.clean, dir, MessageOf(own));
   update_ = std::move(audit->update);
   if (update_.damage && !update_.damage->ok()) {

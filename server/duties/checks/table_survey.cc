@@ -254,7 +254,8 @@ absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
     if (!is_older) return absl::OkStatus();
     const std::string why = fmt::format(
         "was there before this server issued write id {} (if you are sure that a client of this "
-        "server wrote it, its times are wrong: touch it and its files)",
+        "server wrote it, its times are wrong: touch it and its files, and it will count as "
+        "part of that write)",
         write_id);
     return AheadOfStore(view, path, why);
   });

@@ -299,6 +299,7 @@ TEST_F(UnlistedPartitionTest, TheCleanerKeepsTheDelta) {
   world_.WorkOnce();
   world_.CleanOnce();
   EXPECT_THAT(world_.Compaction(id).error, ::testing::HasSubstr("is ahead of the store"));
+  EXPECT_THAT(Suspension(), HasReason(ErrorReason::kTableAheadOfStore));
   EXPECT_TRUE(std::filesystem::exists(foreign_));
 }
 
