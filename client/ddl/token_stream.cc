@@ -19,6 +19,18 @@ Token TokenStream::Take() {
   return token;
 }
 
+std::string TokenStream::TextSince(size_t offset) const {
+  std::string text;
+  for (auto token = std::ranges::lower_bound(tokens_, offset, {}, &Token::offset);
+       token != tokens_.end() && token->offset < Peek().offset;
+       ++token) {
+    const std::string_view part = source_.substr(token->offset, token[1].offset - token->offset);
+    const size_t length = part.find_last_not_of(" \t\r\n") + 1;
+    text.append(part.substr(0, length)).append(length < part.size() ? "\n" : "");
+  }
+  return text;
+}
+
 bool TokenStream::TryWords(std::initializer_list<std::string_view> words) {
   size_t ahead = 0;
   for (std::string_view word : words) {

@@ -21,6 +21,9 @@ class TokenStream {
 
   const Token& Peek(size_t ahead = 0) const;
   Token Take();
+  // The source from the token at `offset` up to the next one to take. The white space before a
+  // token becomes one line break, which still ends a comment.
+  std::string TextSince(size_t offset) const;
 
   // Takes the words if all of them come next, in this order.
   bool TryWords(std::initializer_list<std::string_view> words);

@@ -39,10 +39,11 @@ GRAMMAR = {
                "lag(@.b) OVER ([partition] ORDER BY [all_columns])"],
     "items": ["@.a AS a, @.b AS b, @.s AS s", "[number] AS a, [number] AS b, [string] AS s"],
     "set": ["UNION", "UNION ALL", "UNION ALL", "INTERSECT", "EXCEPT", "INTERSECT ALL", "EXCEPT ALL"],
-    "select": ["[joined]"] * 6 + [
+    "grouped": ["SELECT @.a AS a, [aggregate] AS b, min(@.s) AS s FROM [source] @ [where] GROUP BY @.a"],
+    "select": ["[joined]"] * 6 + ["[repeated]"] * 2 + [
         "SELECT [distinct] [items] FROM [source] @ WHERE [condition]",
         "SELECT @.a AS a, [scalar] AS b, @.s AS s FROM [source] @ [where]",
-        "SELECT @.a AS a, [aggregate] AS b, min(@.s) AS s FROM [source] @ [where] GROUP BY @.a",
+        "[grouped]",
         "SELECT @.a AS a, @.b AS b, max(@.s) AS s FROM [source] @ GROUP BY @.a, @.b HAVING [aggregate] [compare] [n]",
         "SELECT @.a AS a, [aggregate] AS b, @.s AS s FROM [source] @ GROUP BY @.a, @.s WITH ROLLUP",
         "SELECT [aggregate] AS a, [aggregate] AS b, max(@.s) AS s FROM [source] @ [where]",
@@ -103,6 +104,14 @@ class Generator:
             if "SEMI" not in join and "ANTI" not in join:
                 scope = [*scope, alias]
         return self.fill(f"SELECT [distinct] [items] FROM {text} [where]", scope)
+
+    def repeated(self, scope):
+        """Joins a grouped subquery with a summary of the same subquery."""
+        groups, alias, join = self.fill("([grouped])", [next(self.aliases)]), next(self.aliases), self.dice.choice(JOINS)
+        summary = self.fill(f"(SELECT [aggregate] AS a, @.b AS b, max(@.s) AS s FROM {groups} @ GROUP BY @.b)", [next(self.aliases)])
+        left, right = self.dice.sample([groups, summary], 2)
+        text = f"{left} {scope[0]} {join} {right} {alias} ON {self.link(scope, alias)}"
+        return self.fill(f"SELECT [items] FROM {text} [where]", scope if "SEMI" in join or "ANTI" in join else [*scope, alias])
 
     def link(self, scope, alias):
         pair = f"{self.dice.choice(scope)}.[column] {{}} {alias}.[column]"

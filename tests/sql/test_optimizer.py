@@ -32,6 +32,11 @@ KNOWN_FAULTS = {
     "SELECT (SELECT 7 FROM t y WHERE y.b = x.b HAVING 1 = 1) FROM t x": [[7]] * 5,  # 24563
     "SELECT count(*) FROM (SELECT DISTINCT a, b FROM t GROUP BY ROLLUP (b, a, a)) x": [[8]],  # 19616
 }
+GROUPS = "(SELECT a, sum(b) n FROM t GROUP BY a)"
+
+
+def beside_summary(groups, summarized=None):
+    return f"SELECT x.a, x.n, y.m FROM {groups} x JOIN (SELECT a, max(n) m FROM {summarized or groups} s GROUP BY a) y ON x.a = y.a"
 
 
 class OptimizerTest(SqlTest):
@@ -102,3 +107,31 @@ class OptimizerTest(SqlTest):
         queries = (f"""WITH w AS (SELECT DISTINCT a FROM t WHERE a = 1), u AS (SELECT t.a FROM t {join} JOIN w ON t.a = w.a)
                        SELECT (SELECT count(*) FROM u WHERE u.a = w.a) FROM w""" for join in ("FULL", "LEFT SEMI", "LEFT ANTI"))
         self.assertEqual(self.results(queries, ROWS), [[[3]], [[3]], [[0]]])
+
+    def test_a_repeated_subquery_is_computed_once_if_all_its_groups_are_needed(self):
+        scans = {beside_summary(GROUPS, GROUPS.replace(" ", "\n  ")): 1,
+                 beside_summary(GROUPS).replace("s GROUP", "s WHERE a = 1 GROUP"): 2,
+                 f"SELECT * FROM {GROUPS} x, {GROUPS} y WHERE x.a = 1 AND y.a = 2": 2,
+                 beside_summary(GROUPS.replace("sum(b)", "max(uuid())")): 2}
+        plans = self.results((f"EXPLAIN {query}" for query in scans), ROWS)
+        self.assertEqual([str(plan).count("HIVE_TABLE") for plan in plans], list(scans.values()))
+
+    def test_subqueries_that_only_look_alike_keep_their_rows(self):
+        length, named = GROUPS.replace("sum(b)", "max(length('{}'))"), GROUPS.replace("FROM t", "FROM w")
+        commented = GROUPS.replace("sum(b)", "sum(b) --{}+ 1\n")
+        shadowed = beside_summary(named).replace("JOIN (", "JOIN (WITH w AS (SELECT 2 a, 7 b) ")
+        expected = {beside_summary(length.format(" "), length.format("  ")): [[1, 1, 2], [2, 1, 2]],
+                    beside_summary(commented.format(" "), commented.format("\n")): [[1, 3, 4], [2, 30, 31]],
+                    f"WITH w AS (SELECT * FROM t) {shadowed}": [[2, 30, 7]],
+                    beside_summary(GROUPS).replace("x JOIN", "x (n, a) LEFT JOIN") + " WHERE x.a = 3": [[3, 1, None]]}
+        for (query, rows), result in zip(expected.items(), self.results(expected, ROWS), strict=True):
+            self.assertCountEqual(result, rows, query)
+
+    def test_writes_and_views_read_a_repeated_subquery(self):
+        query = beside_summary(GROUPS)
+        self.sql(f"""{ROWS} CREATE VIEW v AS {query}; CREATE MATERIALIZED VIEW kept DISABLE REWRITE AS {query}; CREATE TABLE u AS {query};
+                     FROM ({query}) q INSERT INTO u SELECT a + 2, n, m WHERE a = 1 INSERT INTO t SELECT a, n WHERE a = 2;
+                     MERGE INTO u USING ({query}) q ON u.a = q.a WHEN MATCHED THEN UPDATE SET m = q.m;
+                     DELETE FROM u WHERE a IN (SELECT a FROM v WHERE m = 3); ALTER MATERIALIZED VIEW kept REBUILD""")
+        self.assertEqual(self.results(f"SELECT * FROM {name} ORDER BY a" for name in ("u", "v", "kept")),
+                         [[[2, 30, 60], [3, 3, 3]], *[[[1, 3, 3], [2, 60, 60]]] * 2])

@@ -112,6 +112,12 @@ struct Past {
 };
 
 // One element of a FROM clause.
+// The grouped subqueries in the FROM clauses of a statement that have the same text.
+struct Repetition {
+  int count = 0;
+  bool is_summarized = false;  // one is the only source of a GROUP BY query without WHERE
+};
+
 struct Source {
   enum class Kind { kTable, kSubquery, kJoin, kLateralView };
 
@@ -126,6 +132,7 @@ struct Source {
   // How often the statement names a WITH definition, or how many inserts follow a FROM clause.
   // Copies share the counter, which thus identifies them.
   std::shared_ptr<int> uses = {};
+  std::shared_ptr<Repetition> repetition = {};
   std::shared_ptr<const Sample> sample = {};  // of a table
   bool with_file_name = false;                // the statement may use this table's kFileNameColumn
   std::shared_ptr<const Past> past = {};      // of a table

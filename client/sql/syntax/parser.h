@@ -150,6 +150,7 @@ class Parser {
   Source TakeFrom();
   std::optional<JoinKind> TakeJoinKind();
   Source TakeSource();
+  void TakeSubquery(Source* source);
   std::shared_ptr<const Past> TakeAsOf();  // null if there is none
   void TakeTableChanges(Source* source);
   Sample TakeSample();
@@ -169,6 +170,8 @@ class Parser {
   absl::Status status_;
   ddl::TokenStream tokens_;
   std::vector<Source> common_tables_;  // of the enclosing WITH clauses, innermost last
+  // By the `uses` of the innermost WITH name in scope, and the text.
+  std::map<std::pair<std::shared_ptr<int>, std::string>, std::shared_ptr<Repetition>> repetitions_;
   std::vector<size_t> unqualified_tables_;
   std::map<size_t, ItemText> positional_keys_;
   std::vector<ConstraintClause> constraints_;

@@ -192,6 +192,8 @@ Query Parser::TakeSelect(const Source* leading_from) {
   }
   if (Try("WHERE")) query.where = TakeExpression();
   if (Try("GROUP BY")) TakeGroupBy(&query);
+  if (query.from && query.from->repetition && !query.where && !query.group_by.empty())
+    query.from->repetition->is_summarized = true;
   NotePositionalKeys(query.group_by, texts);
   NotePositionalKeys(query.set_keys, texts);
   if (Try("HAVING")) query.having = TakeExpression();
@@ -320,8 +322,7 @@ Source Parser::TakeSource() {
     source.past = TakeAsOf();
     if (At("TABLESAMPLE")) source.sample = std::make_shared<Sample>(TakeSample());
   } else if (AtQuery()) {
-    source.kind = Source::Kind::kSubquery;
-    source.query = std::make_shared<Query>(TakeQuery());
+    TakeSubquery(&source);
     Expect(")");
   } else {
     source = TakeFrom();
@@ -333,6 +334,23 @@ Source Parser::TakeSource() {
     Fail(offset(), "TABLESAMPLE follows the name of a table, before its alias");
   if (source.query != nullptr && At("(")) source.columns = TakeIdentifiers();
   return source;
+}
+
+void Parser::TakeSubquery(Source* source) {
+  // Each level of nesting keeps a copy of its text.
+  constexpr size_t kMaxComparedStatementBytes = 256 << 10;
+  const size_t start = offset();
+  const size_t parameters = parameters_taken_;
+  source->kind = Source::Kind::kSubquery;
+  source->query = std::make_shared<Query>(TakeQuery());
+  if (source->query->group_by.empty() || parameters_taken_ != parameters ||
+      text_.size() > kMaxComparedStatementBytes)
+    return;
+  const std::shared_ptr<int> scope = common_tables_.empty() ? nullptr : common_tables_.back().uses;
+  std::shared_ptr<Repetition>& repetition = repetitions_[{scope, tokens_.TextSince(start)}];
+  if (!repetition) repetition = std::make_shared<Repetition>();
+  ++repetition->count;
+  source->repetition = repetition;
 }
 
 std::shared_ptr<const Past> Parser::TakeAsOf() {

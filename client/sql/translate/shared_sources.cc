@@ -1,7 +1,7 @@
-// The sources that a statement reads more than once: WITH names, and the FROM clause of several
-// inserts. Each use is translated anew, with its own pushed-down conditions, unless the uses could
-// then get different rows, the translation would grow exponentially, or each use would compute the
-// same groups.
+// The sources that a statement reads more than once: WITH names, repeated subqueries, and the FROM
+// clause of several inserts. Each use is translated anew, with its own pushed-down conditions,
+// unless the uses of a name could then get different rows, the translation would grow
+// exponentially, or each use would compute the same groups.
 
 #include <algorithm>
 #include <utility>
@@ -55,18 +55,37 @@ Translator::From Translator::TranslateShared(const Source& source) {
   const bool worth_sharing = !options_.store && source.query && ReducesRows(source) &&
                              std::ranges::none_of(from.columns, selects_partitions);
   Shared& shared = shared_[source.uses.get()];
-  if ((!repeatable || worth_sharing) && status_.ok()) {
-    shared = {NewAlias() + "_rows", from.columns};
-    const Relation rows = SelectAll(from);
-    if (options_.store) {
-      status_.Update(options_.store(*this, rows, shared.table));
-    } else {
-      definitions_.push_back(fmt::format("{} AS MATERIALIZED ({})", shared.table, rows.sql));
-    }
-  }
+  if ((!repeatable || worth_sharing) && status_.ok()) shared = Share(from);
   if (options_.store) scans_.swap(outer_scans);
   if (!shared.table.empty()) return ReadShared(shared, source);
   return options_.store && status_.ok() ? TranslateUnshared(source, nullptr) : from;
+}
+
+// Conditions skip less in shared rows, so sharing pays only if one use needs all groups anyway.
+Translator::From Translator::TranslateRepeated(const Source& subquery) {
+  const Repetition& repetition = *subquery.repetition;
+  if (repetition.count < 2 || !repetition.is_summarized || !subquery.columns.empty() ||
+      options_.store)
+    return TranslateUnshared(subquery, nullptr);
+  if (!shared_.contains(&repetition)) {
+    const int64_t unstable = unstable_;
+    From from = TranslateUnshared(subquery, nullptr);
+    // Unlike the uses of a name, each has its own random values.
+    if (unstable_ != unstable || !deterministic_ || !status_.ok()) return from;
+    shared_[&repetition] = Share(from);
+  }
+  return ReadShared(shared_.at(&repetition), subquery);
+}
+
+Translator::Shared Translator::Share(const From& from) {
+  Shared shared{NewAlias() + "_rows", from.columns};
+  const Relation rows = SelectAll(from);
+  if (options_.store) {
+    status_.Update(options_.store(*this, rows, shared.table));
+  } else {
+    definitions_.push_back(fmt::format("{} AS MATERIALIZED ({})", shared.table, rows.sql));
+  }
+  return shared;
 }
 
 Translator::From Translator::ReadShared(const Shared& shared, const Source& source) {

@@ -18,8 +18,9 @@ namespace skep::sql {
 
 Translator::From Translator::TranslateSource(const Source& source, Scope* outer) {
   if (!status_.ok()) return {};
-  return source.uses && *source.uses > 1 ? TranslateShared(source)
-                                         : TranslateUnshared(source, outer);
+  if (source.uses && *source.uses > 1) return TranslateShared(source);
+  if (source.repetition && outer == nullptr) return TranslateRepeated(source);
+  return TranslateUnshared(source, outer);
 }
 
 Translator::From Translator::TranslateUnshared(const Source& source, Scope* outer) {

@@ -257,6 +257,8 @@ class Translator {
 
   // shared_sources.cc
   From TranslateShared(const Source& source);
+  From TranslateRepeated(const Source& subquery);  // which cannot be correlated
+  Shared Share(const From& from);
   From ReadShared(const Shared& shared, const Source& source);
   // Prefixes the definitions of the shared sources.
   Relation WithShared(Relation relation);
@@ -290,7 +292,7 @@ class Translator {
   absl::Status status_;
   std::deque<TableScan> scans_;
   std::vector<const Source*> common_tables_;  // of the enclosing WITH clauses, innermost last
-  std::map<const int*, Shared> shared_;       // by Source::uses
+  std::map<const void*, Shared> shared_;      // by Source::uses or Source::repetition
   std::vector<std::string> definitions_;      // for WITH, each after those that it uses
   Budget budget_;
   int aliases_ = 0;
