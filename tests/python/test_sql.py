@@ -74,7 +74,8 @@ class Sql(PackageTest):
             self.assertEqual(self.rows(query, 1, 2), [[1, 2]])
 
     def test_subqueries_with_the_same_text_have_their_own_parameters(self):
-        groups = "(SELECT a FROM (SELECT ? AS a) one GROUP BY a)"
+        self.session.sql("CREATE TABLE repeated AS SELECT explode(array(1, 2)) AS a")
+        groups = "(SELECT a FROM repeated WHERE a = ? GROUP BY a)"
         self.assertEqual(self.rows(f"SELECT x.a, y.a AS b FROM {groups} x, (SELECT a FROM {groups} s GROUP BY a) y", 1, 2), [[1, 2]])
 
     def test_a_refused_parameter_rolls_the_transaction_back(self):

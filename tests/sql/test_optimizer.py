@@ -112,20 +112,28 @@ class OptimizerTest(SqlTest):
         scans = {beside_summary(GROUPS, GROUPS.replace(" ", "\n  ")): 1,
                  beside_summary(GROUPS).replace("s GROUP", "s WHERE a = 1 GROUP"): 2,
                  f"SELECT * FROM {GROUPS} x, {GROUPS} y WHERE x.a = 1 AND y.a = 2": 2,
-                 beside_summary(GROUPS.replace("sum(b)", "max(uuid())")): 2}
+                 beside_summary(GROUPS.replace("GROUP", "WHERE rand() < 0.5 GROUP")): 2}
         plans = self.results((f"EXPLAIN {query}" for query in scans), ROWS)
         self.assertEqual([str(plan).count("HIVE_TABLE") for plan in plans], list(scans.values()))
 
     def test_subqueries_that_only_look_alike_keep_their_rows(self):
-        length, named = GROUPS.replace("sum(b)", "max(length('{}'))"), GROUPS.replace("FROM t", "FROM w")
-        commented = GROUPS.replace("sum(b)", "sum(b) --{}+ 1\n")
+        length, named = GROUPS.replace("GROUP", "WHERE b = length('{}') GROUP"), GROUPS.replace("FROM t", "FROM w")
+        commented = GROUPS.replace("GROUP", "WHERE b = 1 --{}+ 1\n GROUP")
         shadowed = beside_summary(named).replace("JOIN (", "JOIN (WITH w AS (SELECT 2 a, 7 b) ")
-        expected = {beside_summary(length.format(" "), length.format("  ")): [[1, 1, 2], [2, 1, 2]],
-                    beside_summary(commented.format(" "), commented.format("\n")): [[1, 3, 4], [2, 30, 31]],
+        expected = {beside_summary(length.format(" "), length.format("  ")): [[1, 1, 2]],
+                    beside_summary(commented.format(" "), commented.format("\n")): [[1, 1, 2]],
                     f"WITH w AS (SELECT * FROM t) {shadowed}": [[2, 30, 7]],
                     beside_summary(GROUPS).replace("x JOIN", "x (n, a) LEFT JOIN") + " WHERE x.a = 3": [[3, 1, None]]}
         for (query, rows), result in zip(expected.items(), self.results(expected, ROWS), strict=True):
             self.assertCountEqual(result, rows, query)
+
+    def test_a_repeated_subquery_does_not_fail_on_a_value_that_no_use_needs(self):
+        self.sql(f"""{ROWS} CREATE TABLE wide AS SELECT a, b, struct(b) r FROM (SELECT a, if(a = 2, 1, 4000000000000000000) b FROM t) x;
+                     CREATE VIEW v AS SELECT a, size(map(a, 1)) b FROM t""")
+        inputs = ["size(map(a, 1)) n FROM t", "sum(size(map(a, 1))) n FROM t", "sum(b) n FROM v", "sum(wide.b) n FROM wide",
+                  "sum(r.col1) n FROM wide", "sum(e) n FROM wide LATERAL VIEW explode(array(b)) l AS e"]
+        queries = (beside_summary(f"(SELECT a, {one} GROUP BY a)").replace("max(n)", "count(*)").replace("= y.a", "= 2") for one in inputs)
+        self.assertEqual(self.results(queries), [[[2, 1, 1]] * 3] * len(inputs))
 
     def test_writes_and_views_read_a_repeated_subquery(self):
         query = beside_summary(GROUPS)

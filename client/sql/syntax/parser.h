@@ -170,8 +170,7 @@ class Parser {
   absl::Status status_;
   ddl::TokenStream tokens_;
   std::vector<Source> common_tables_;  // of the enclosing WITH clauses, innermost last
-  // By the `uses` of the innermost WITH name in scope, and the text.
-  std::map<std::pair<std::shared_ptr<int>, std::string>, std::shared_ptr<Repetition>> repetitions_;
+  std::map<std::string, std::shared_ptr<Repetition>> repetitions_;  // by text
   std::vector<size_t> unqualified_tables_;
   std::map<size_t, ItemText> positional_keys_;
   std::vector<ConstraintClause> constraints_;

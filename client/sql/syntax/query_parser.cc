@@ -343,11 +343,11 @@ void Parser::TakeSubquery(Source* source) {
   const size_t parameters = parameters_taken_;
   source->kind = Source::Kind::kSubquery;
   source->query = std::make_shared<Query>(TakeQuery());
+  // A parameter or a WITH name could give the same text another meaning.
   if (source->query->group_by.empty() || parameters_taken_ != parameters ||
-      text_.size() > kMaxComparedStatementBytes)
+      !common_tables_.empty() || text_.size() > kMaxComparedStatementBytes)
     return;
-  const std::shared_ptr<int> scope = common_tables_.empty() ? nullptr : common_tables_.back().uses;
-  std::shared_ptr<Repetition>& repetition = repetitions_[{scope, tokens_.TextSince(start)}];
+  std::shared_ptr<Repetition>& repetition = repetitions_[tokens_.TextSince(start)];
   if (!repetition) repetition = std::make_shared<Repetition>();
   ++repetition->count;
   source->repetition = repetition;

@@ -4,6 +4,7 @@
 // exponentially, or each use would compute the same groups.
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -27,6 +28,42 @@ bool ReducesRows(const Source& source) {
   };
   return query.distinct || !query.group_by.empty() ||
          std::ranges::any_of(query.items, is_aggregate) || (query.from && reduces(*query.from));
+}
+
+// The columns, of the scans from `first` on, whose aggregates could overflow or take much memory.
+std::set<std::string> WideColumns(const std::deque<TableScan>& scans, size_t first) {
+  using enum TypeKind;
+  std::set<std::string> names;
+  for (size_t i = first; i < scans.size(); ++i) {
+    for (const Column& column : scans[i].columns) {
+      const TypeKind kind = column.type.kind;
+      const bool is_narrow = kind == kTinyint || kind == kSmallint || kind == kInt ||
+                             (kind == kDecimal && column.type.precision <= 18);
+      if (!is_narrow) names.insert(column.name);
+    }
+  }
+  return names;
+}
+
+// Shared rows have every item for every group, even if no use needs it. That is harmless for a
+// table's column, and for a simple aggregate of one that is not `wide`.
+bool IsHarmless(const Expression& item, const std::set<std::string>& wide) {
+  using enum Expression::Kind;
+  const auto is_column = [&](const Expression& value) {
+    return value.kind == kName || (value.kind == kField && value.arguments[0].kind == kName &&
+                                   !wide.contains(value.arguments[0].text));  // not a struct
+  };
+  if (item.kind != kCall) return is_column(item);
+  const auto is_narrow = [&](const Expression& value) {
+    return value.kind == kStar || (is_column(value) && !wide.contains(value.text));
+  };
+  return (item.text == "count" || item.text == "sum" || item.text == "min" || item.text == "max") &&
+         !item.distinct && std::ranges::all_of(item.arguments, is_narrow);
+}
+
+bool JoinsOnlyNames(const Source& source) {
+  return source.kind == Source::Kind::kTable ||
+         (source.kind == Source::Kind::kJoin && std::ranges::all_of(source.inputs, JoinsOnlyNames));
 }
 
 }  // namespace
@@ -64,14 +101,23 @@ Translator::From Translator::TranslateShared(const Source& source) {
 // Conditions skip less in shared rows, so sharing pays only if one use needs all groups anyway.
 Translator::From Translator::TranslateRepeated(const Source& subquery) {
   const Repetition& repetition = *subquery.repetition;
+  const Query& query = *subquery.query;
   if (repetition.count < 2 || !repetition.is_summarized || !subquery.columns.empty() ||
-      options_.store)
+      options_.store || !query.from || !JoinsOnlyNames(*query.from))
     return TranslateUnshared(subquery, nullptr);
   if (!shared_.contains(&repetition)) {
     const int64_t unstable = unstable_;
+    const size_t sources = budget_.sources(), first_scan = scans_.size();
     From from = TranslateUnshared(subquery, nullptr);
+    // The query and each scan count as one source. A view or a subquery would add more.
+    const bool reads_only_tables = budget_.sources() - sources == 1 + scans_.size() - first_scan;
+    const auto is_harmless = [wide = WideColumns(scans_, first_scan)](const SelectItem& item) {
+      return IsHarmless(item.value, wide);
+    };
     // Unlike the uses of a name, each has its own random values.
-    if (unstable_ != unstable || !deterministic_ || !status_.ok()) return from;
+    if (!status_.ok() || unstable_ != unstable || !reads_only_tables ||
+        !std::ranges::all_of(query.items, is_harmless))
+      return from;
     shared_[&repetition] = Share(from);
   }
   return ReadShared(shared_.at(&repetition), subquery);
