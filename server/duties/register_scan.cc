@@ -225,7 +225,7 @@ class Scan {
       places = fmt::format(
           ". If another system has committed under the same ids, keep its directories, which are "
           "older than the time that TABLE_AHEAD_OF_STORE gave. Move out the rest, repeat this "
-          "command to see that none is left, and use the second list. These ids have {}",
+          "command until it lists only those, and use the second list. These ids have {}",
           ListFirst(directories, 10));
     }
     const auto list = [&](const IdSet& ids) {

@@ -7,6 +7,7 @@
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
 #include "server/duties/checks/content_audit.h"
+#include "server/duties/checks/table_survey.h"
 #include "server/duties/reader_exclusion.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
@@ -56,6 +57,16 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
     return fingerprint != files.end() && fingerprint->second > 0;
   });
   return complete ? std::optional(files) : std::nullopt;
+}
+
+// The table's check may have left out this partition, and the output would hide a foreign delta.
+absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& claimed) {
+  if (claimed.early_write_ids.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(
+      const TableSurvey survey,
+      SurveyPartitions(fs, claimed.table.location, {claimed.row.partition}, [] { return false; }));
+  return CheckEarlyWriteIds(
+      fs, survey, {.table = claimed.table, .write_ids = claimed.write_ids, .early_write_ids = claimed.early_write_ids});
 }
 
 }  // namespace
@@ -176,7 +187,9 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
        {"highest_write_id", row_.highest_write_id.value()}});
   RemoveAbandonedWork(
       fs_, request.directory, claimed.txns, request.earlier ? request.earlier->txn : TxnId());
-  const absl::StatusOr<compact::CompactionResult> result = options_.merge(fs_, request);
+  const absl::Status own = CheckOwnWrites(fs_, claimed);
+  const absl::StatusOr<compact::CompactionResult> result =
+      own.ok() ? options_.merge(fs_, request) : own;
   if (!result.ok() && !request.id.is_none() && !WillBeResumed(result.status())) {
     const std::string scratch = acid::CompactorTempDirName(row_.txn);
     fs_.RemoveTree(fs::JoinPath(request.directory, scratch)).IgnoreError();  // or the sweeper will

@@ -184,6 +184,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
   view.files = s.files.Of(table, row.partition);
+  view.early_write_ids = s.parts.files.EarlyWriteIds(table.id);
   const WriteId high(view.write_ids.ids.high);
   if (row.type == CompactionType::kMinor &&
       DeltaWouldShowLaterWrites(s, table, txn.row.snapshot_seq, high)) {

@@ -294,9 +294,20 @@ class UnlistedPartitionTest : public ProvisionalTableTest {
   std::string foreign_;
 };
 
-TEST_F(UnlistedPartitionTest, TheCleanerKeepsTheDelta) {
+TEST_F(UnlistedPartitionTest, NoCompactionHidesTheDelta) {
   const CompactionId id = world_.Enqueue("p", "k=2", CompactionType::kMajor);
   world_.WorkOnce();
+  EXPECT_EQ(world_.Compaction(id).state, CompactionState::kFailed);
+  EXPECT_THAT(world_.Compaction(id).error, ::testing::HasSubstr(foreign_));
+}
+
+TEST_F(UnlistedPartitionTest, TheCleanerKeepsTheDelta) {
+  const CompactionId id = world_.Enqueue("p", "k=2", CompactionType::kMajor);
+  // The worker of an earlier release overlooks it.
+  const std::string hidden = world_.Dir("p", "k=2") + "/_hidden";
+  std::filesystem::rename(foreign_, hidden);
+  world_.WorkOnce();
+  std::filesystem::rename(hidden, foreign_);
   world_.CleanOnce();
   EXPECT_THAT(world_.Compaction(id).error, ::testing::HasSubstr("is ahead of the store"));
   EXPECT_THAT(Suspension(), HasReason(ErrorReason::kTableAheadOfStore));
