@@ -65,8 +65,11 @@ absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& 
   SKEP_ASSIGN_OR_RETURN(
       const TableSurvey survey,
       SurveyPartitions(fs, claimed.table.location, {claimed.row.partition}, [] { return false; }));
-  return CheckEarlyWriteIds(
-      fs, survey, {.table = claimed.table, .write_ids = claimed.write_ids, .early_write_ids = claimed.early_write_ids});
+  return CheckEarlyWriteIds(fs,
+                            survey,
+                            {.table = claimed.table,
+                             .write_ids = claimed.write_ids,
+                             .early_write_ids = claimed.early_write_ids});
 }
 
 }  // namespace

@@ -111,13 +111,13 @@ struct Past {
   std::vector<Expression> points = {};  // two for kChanges
 };
 
-// One element of a FROM clause.
 // The grouped subqueries in the FROM clauses of a statement that have the same text.
 struct Repetition {
   int count = 0;
   bool is_summarized = false;  // one is the only source of a GROUP BY query without WHERE
 };
 
+// One element of a FROM clause.
 struct Source {
   enum class Kind { kTable, kSubquery, kJoin, kLateralView };
 
