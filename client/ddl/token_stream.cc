@@ -25,8 +25,8 @@ std::string TokenStream::TextSince(size_t offset) const {
        token != tokens_.end() && token->offset < Peek().offset;
        ++token) {
     const std::string_view part = source_.substr(token->offset, token[1].offset - token->offset);
-    const size_t length = part.find_last_not_of(" \t\r\n") + 1;
-    text.append(part.substr(0, length)).append(length < part.size() ? "\n" : "");
+    const std::string_view trimmed = TrimBlanks(part);
+    text.append(trimmed).append(trimmed.size() < part.size() ? "\n" : "");
   }
   return text;
 }

@@ -57,6 +57,10 @@ GRAMMAR = {
 JOINS = ["JOIN"] * 3 + ["LEFT JOIN"] * 3 + ["RIGHT JOIN", "FULL JOIN", "LEFT SEMI JOIN", "LEFT ANTI JOIN"]
 
 
+def scope_after(join, scope, alias):
+    return scope if "SEMI" in join or "ANTI" in join else [*scope, alias]
+
+
 class Generator:
     def __init__(self, seed):
         self.dice = Random(seed)
@@ -102,8 +106,7 @@ class Generator:
         for _ in range(self.dice.choice([1, 1, 2])):
             alias, join = next(self.aliases), self.dice.choice(JOINS)
             text += f" {join} {self.source(scope)} {alias} ON {self.link(scope, alias)}"
-            if "SEMI" not in join and "ANTI" not in join:
-                scope = [*scope, alias]
+            scope = scope_after(join, scope, alias)
         return self.fill(f"SELECT [distinct] [items] FROM {text} [where]", scope)
 
     def repeated(self, scope):
@@ -112,7 +115,7 @@ class Generator:
         summary = self.fill(f"(SELECT [aggregate] AS a, @.b AS b, max(@.s) AS s FROM {groups} @ GROUP BY @.b)", [next(self.aliases)])
         left, right = self.dice.sample([groups, summary], 2)
         text = f"{left} {scope[0]} {join} {right} {alias} ON {self.link(scope, alias)}"
-        return self.fill(f"SELECT [items] FROM {text} [where]", scope if "SEMI" in join or "ANTI" in join else [*scope, alias])
+        return self.fill(f"SELECT [items] FROM {text} [where]", scope_after(join, scope, alias))
 
     def link(self, scope, alias):
         pair = f"{self.dice.choice(scope)}.[column] {{}} {alias}.[column]"
