@@ -28,6 +28,7 @@
 #include "storage/model/replica_source.h"
 #include "storage/table/for_each.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 
@@ -296,6 +297,16 @@ absl::Status SnapshotScan::StartPartition() {
   return absl::OkStatus();
 }
 
+absl::Status SnapshotScan::CheckNoForeignWrite(const FileRecord& record,
+                                               const acid::Listing& listing) const {
+  absl::Status found = table::ForeignWriteCheck(fs_, table_, write_ids_, record).Run(listing);
+  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) return found;
+  SKEP_ASSIGN_OR_RETURN(const auto later, core_->GetFiles(write_ids_.table_id, {record.partition}));
+  if (later.empty() || !table::IsStillAhead(found, later.front().issued)) return absl::OkStatus();
+  core_->ReportDamage(table_.name, record.partition);
+  return found;
+}
+
 absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
     const StoredPartition& partition, std::optional<FileRecord> record) const {
   const std::string& name = partition.name;
@@ -308,6 +319,7 @@ absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
   SKEP_ASSIGN_OR_RETURN(options.partition,
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
   options.record = std::move(record);
+  options.check_listing = std::bind_front(&SnapshotScan::CheckNoForeignWrite, this);
   auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
   // The server may not have noticed yet that the root is gone.
   if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));

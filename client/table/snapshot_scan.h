@@ -98,6 +98,7 @@ class SnapshotScan {
   absl::StatusOr<std::vector<size_t>> NextMatching(size_t count) const;
   absl::Status FetchRecords();
   absl::Status OpenAhead();
+  absl::Status CheckNoForeignWrite(const FileRecord& record, const acid::Listing& listing) const;
   absl::StatusOr<OpenedPartition> OpenPartition(const StoredPartition& partition,
                                                 std::optional<FileRecord> record) const;
 

@@ -50,6 +50,9 @@ void ToProto(const FileRecord& from, v1::FileRecord* to) {
     file.set_damaged(from.damaged.contains(file.path()));
   }
   AddRanges(from.unrecorded.intervals(), to->mutable_unrecorded());
+  to->set_next_write_id(from.issued.next.value());
+  for (const auto& [first, since] : from.issued.early)
+    ToProto(since, &(*to->mutable_early_write_ids())[first]);
 }
 
 absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {
@@ -62,6 +65,9 @@ absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {
   for (const v1::IdRange& range : from.unrecorded()) {
     record.unrecorded.AddRange(range.first(), range.last());
   }
+  record.issued.next = WriteId(from.next_write_id());
+  for (const auto& [first, since] : from.early_write_ids())
+    record.issued.early[first] = FromProto(since);
   return record;
 }
 

@@ -98,22 +98,24 @@ void Cleaner::CleanEntry(const Task& task) {
   absl::StatusOr<PartitionAudit> audit =
       AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);
   if (!audit.ok()) return Retry(task.clean, dir, MessageOf(audit.status()));
-  // The table's check may have left out this partition.
-  const absl::Status own =
-      CheckEarlyWriteIds(fs_, {{task.record.partition, {.listing = audit->listing}}}, task.now);
-  if (ReasonOf(own) == ErrorReason::kTableAheadOfStore) {
-    port_.Run(
-        [own, table = task.now.table.id](state::State& state, state::Now, state::Unit&) {
-          state.files().SuspendTable(table, own);
-        },
-        [](const absl::Status&) {});
-  }
-  if (!own.ok()) return Retry(task.clean, dir, MessageOf(own));
-  update_ = std::move(audit->update);
+  if (audit->foreign.ok()) return CleanAudited(task, dir, *std::move(audit));
+  AskStatus(
+      [table = task.now.table.id, found = audit->foreign](
+          state::State& state, state::Now, state::Unit&) {
+        return state.catalog().FindTable(table) == nullptr ? found
+                                                           : SuspendIfAhead(state, table, found);
+      },
+      [this, task, dir, audit = *audit](const absl::Status& status) {
+        status.ok() ? CleanAudited(task, dir, audit) : Retry(task.clean, dir, MessageOf(status));
+      });
+}
+
+void Cleaner::CleanAudited(const Task& task, const std::string& dir, PartitionAudit audit) {
+  update_ = std::move(audit.update);
   if (update_.damage && !update_.damage->ok()) {
     return Retry(task.clean, dir, MessageOf(*update_.damage));
   }
-  if (update_.put.empty()) return Remove(task, dir, std::move(audit->listing));
+  if (update_.put.empty()) return Remove(task, dir, std::move(audit.listing));
   // History must know of every file that goes to the trash.
   Task recorded = task;
   recorded.record.files.insert(update_.put.begin(), update_.put.end());
@@ -123,7 +125,7 @@ void Cleaner::CleanEntry(const Task& task) {
         state.files().UpdateRecord(found, now, unit);
         return absl::OkStatus();
       },
-      [this, recorded, dir, listing = std::move(audit->listing)](const absl::Status& status) {
+      [this, recorded, dir, listing = std::move(audit.listing)](const absl::Status& status) {
         if (status.ok()) return Remove(recorded, dir, listing);
         update_ = {};
         Finish(status);

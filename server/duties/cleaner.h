@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "server/duties/checks/file_audit.h"
 #include "server/duties/duty.h"
 #include "server/state/catalog/catalog.h"
 #include "server/state/compaction/compactions.h"
@@ -51,6 +52,7 @@ class Cleaner final : public Duty {
   void Pass() override;
   void NextEntry();
   void CleanEntry(const Task& task);
+  void CleanAudited(const Task& task, const std::string& dir, PartitionAudit audit);
   void Remove(const Task& task, const std::string& dir, acid::Listing listing);
   compact::CleanRequest RequestOf(const Task& task, const std::string& dir);
   absl::Status CheckNotStopping() const;

@@ -43,6 +43,7 @@ std::vector<state::CleanTask> CleanTasks(const state::State& state,
 
 absl::StatusOr<state::PlannedCompaction> DryRun(fs::FileSystem& fs,
                                                 const state::ClaimedCompaction& claim) {
+  SKEP_RETURN_IF_ERROR(CheckOwnWrites(fs, claim));
   compact::CompactionRequest job = JobOf(claim);
   absl::StatusOr<compact::Plan> attempt = compact::PlanCompaction(fs, job);
   if (compact::NeedsWriteId(attempt.status()) &&

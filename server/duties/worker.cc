@@ -16,6 +16,7 @@
 #include "storage/fs/checked_file_system.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/record/recorded_files.h"
 
 namespace skep::duties {
@@ -59,20 +60,15 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
   return complete ? std::optional(files) : std::nullopt;
 }
 
-// The table's check may have left out this partition, and the output would hide a foreign delta.
-absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& claimed) {
-  if (claimed.early_write_ids.empty()) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(
-      const TableSurvey survey,
-      SurveyPartitions(fs, claimed.table.location, {claimed.row.partition}, [] { return false; }));
-  return CheckEarlyWriteIds(fs,
-                            survey,
-                            {.table = claimed.table,
-                             .write_ids = claimed.write_ids,
-                             .early_write_ids = claimed.early_write_ids});
-}
-
 }  // namespace
+
+absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& claimed) {
+  if (!claimed.files || claimed.files->issued.early.empty()) return absl::OkStatus();
+  const std::string dir = PartitionDirectory(claimed.table.location, claimed.row.partition);
+  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
+  return table::ForeignWriteCheck(fs, claimed.table, claimed.write_ids, *claimed.files)
+      .CheckEarlyIds(SurveyDirectory(entries).listing);
+}
 
 compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   compact::CompactionRequest request;

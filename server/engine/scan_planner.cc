@@ -11,6 +11,7 @@
 
 #include "proto/wire/history_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/duties/checks/table_survey.h"
 #include "server/engine/scan_files.h"
 #include "server/rpc/methods/history_methods.h"
 #include "storage/base/status_macros.h"
@@ -20,6 +21,7 @@
 #include "storage/fs/location.h"
 #include "storage/table/for_each.h"
 #include "storage/table/record/change_planner.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 
@@ -145,6 +147,14 @@ class ScanPlanner {
     return PartitionDirectory(table_.location, partition);
   }
 
+  absl::Status CheckNoForeignWrite(const FileRecord& record, const acid::Listing& listing) const {
+    absl::Status found = table::ForeignWriteCheck(fs_, table_, write_ids_, record).Run(listing);
+    if (found.ok()) return found;
+    return call_.InLoop([&](state::State& state, state::Now, state::Unit&) {
+      return duties::SuspendIfAhead(state, table_.id, found);
+    });
+  }
+
   absl::Status PlanCurrent(const std::string& partition, FileGroups& groups) {
     SKEP_ASSIGN_OR_RETURN(const std::string dir, DirectoryOf(partition));
     table::ScanOptions options = options_;
@@ -153,6 +163,7 @@ class ScanPlanner {
           SKEP_ASSIGN_OR_RETURN(options.record, state.files().RecordOf(table_.id, partition));
           return absl::OkStatus();
         }));
+    options.check_listing = std::bind_front(&ScanPlanner::CheckNoForeignWrite, this);
     const auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
     if (compact::IsLossOfFiles(scan.status())) {
       SKEP_RETURN_IF_ERROR(call_.CheckOpen());

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/checks/file_audit.h"
+#include "server/duties/checks/table_survey.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
 #include "server/state/compaction/compactions.h"
@@ -18,6 +19,7 @@
 #include "storage/compact/tasks.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/sources.h"
 
 namespace skep::thrift {
@@ -226,10 +228,17 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
       duties::AuditPartition(fs_, now, record, duties::AuditMode::kVerify);
   if (!audit.ok()) {
     // The engine may be able to read what the daemon cannot.
-    auto listing =
+    const auto listing =
         table::ListDirectory(fs_, PartitionDirectory(now.table.location, record.partition));
     if (absl::IsNotFound(listing.status())) return acid::Listing();
-    return listing;
+    SKEP_RETURN_IF_ERROR(listing.status());
+    const table::ForeignWriteCheck check(fs_, now.table, now.write_ids, record);
+    audit = duties::PartitionAudit{.listing = *listing, .foreign = check.Run(*listing)};
+  }
+  if (!audit->foreign.ok()) {
+    SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+      return duties::SuspendIfAhead(state, now.table.id, audit->foreign);
+    }));
   }
   if (!audit->problems.empty()) {
     // After a cleaning, `record` may be out of date. The call then fails without raising an alert,

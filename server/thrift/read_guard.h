@@ -59,7 +59,8 @@ class ReadGuard {
   absl::Status Refuse(const TableRow& table,
                       const std::string& partition,
                       const compact::TrinoMisread& misread);
-  // Fails, and marks the partition as damaged, if it differs from its record.
+  // Fails, and marks the partition as damaged, if it differs from its record. A foreign write
+  // suspends the table.
   absl::StatusOr<acid::Listing> ListAndVerify(const state::TableView& now,
                                               const FileRecord& record);
   // Returns what the client should do, as a clause.

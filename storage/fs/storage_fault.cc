@@ -14,4 +14,9 @@ StorageFault FaultOf(const absl::Status& status) {
   return name == "EIO" ? StorageFault::kDevice : StorageFault::kOther;
 }
 
+bool IsRefusedRead(const absl::Status& error) {
+  return ReasonOf(error) == ErrorReason::kStorageUnreadable &&
+         FaultOf(error) != StorageFault::kUnreachable;
+}
+
 }  // namespace skep::fs

@@ -15,5 +15,7 @@ enum class StorageFault {
 };
 
 StorageFault FaultOf(const absl::Status& status);
+// Whether the storage answered, but did not let this process read.
+bool IsRefusedRead(const absl::Status& error);
 
 }  // namespace skep::fs

@@ -136,6 +136,8 @@ absl::Status Scan::FindPieces(const std::string& dir, const acid::Visibility& vi
   }
   SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndSelect(dir, visibility));
   if (!options_.record) return CollectPieces(dir, nullptr);
+  if (options_.check_listing)
+    SKEP_RETURN_IF_ERROR(options_.check_listing(*options_.record, listing));
   FileSizes found;
   absl::Status collected = CollectPieces(dir, &found);
   if (!collected.ok()) {

@@ -67,6 +67,8 @@ struct ScanOptions {
   std::function<absl::Status()> check_alive;
   // If set, Open fails unless the directory has exactly these files for the snapshot.
   std::optional<FileRecord> record;
+  // With a record, Open also fails if this does. May be null.
+  std::function<absl::Status(const FileRecord&, const acid::Listing&)> check_listing;
   // The rows may be written elsewhere. Then an ORC file without checksums of its own is read whole
   // and compared with `record`, as files in the other formats always are.
   bool may_copy = false;

@@ -5,10 +5,11 @@ import signal
 import subprocess
 import threading
 import time
+from unittest import mock
 
 from harness import SKEPCTL, times_out, wait_for
 from mock_s3 import MockS3, s3_error
-from mock_server import Reply, Serve
+from mock_server import Reply, Request, Serve
 from remote_harness import FaultTest
 from warehouses import Warehouse, path_of, warehouse_on_mock_s3
 
@@ -94,6 +95,56 @@ class ChecksOnDemand(SlowStorageTest):
         self.assertIn("issued write ids from 2 since", self.fails("--ddl FILE`", "read", f"default.{table}"))
         del self.server.objects[foreign]
         wait_for(lambda: self.try_ctl("read", f"default.{table}").returncode == 0, "the next check")
+
+
+class ForeignWrites(SlowStorageTest):
+    """The sweeper makes only its first pass, so it is the readers and workers that must notice."""
+
+    @classmethod
+    def skepd_command(cls) -> list:
+        return ["1h" if word == "50ms" else word for word in super().skepd_command()] + ["--compactor.workers", "0"]
+
+    def create_with_foreign_delta(self, table: str) -> str:
+        self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (1, 1), (2, 2)")
+        foreign = f"warehouse/default.db/{table}/p=1/delta_0000002_0000002_0000/bucket_00000"
+        self.server.objects[foreign] = b"ORC", time.time()
+        return foreign
+
+    def test_a_read_suspends_a_quiet_table(self) -> None:
+        self.create_with_foreign_delta("quiet")
+        self.fails("has write id 2", "read", "default.quiet")
+        self.fails("TABLE_AHEAD_OF_STORE", "sql", "INSERT INTO quiet VALUES (3, 3)")
+
+    def test_a_write_that_begins_during_the_listing_is_not_foreign(self) -> None:
+        table = self.table_with(1)
+        for command in (("read", table), ("accept-files", table, "--dry-run")):
+            arrived, released = self.stall(f"prefix=.*/{table[2:]}/(&|$)")
+            reader = self.start_ctl(*command)
+            self.assertTrue(arrived.wait(60))
+            self.insert(table, [{"k": 2}])
+            released.set()
+            self.assertEqual(reader.wait(60), 0)
+
+    def test_a_partition_that_only_the_clients_may_list(self) -> None:
+        def deny_daemon(request: Request) -> Reply | None:
+            denied = "/private/p=1/" in request.query.get("prefix", "") and "=client/" not in request.headers["authorization"]
+            return s3_error(403, "AccessDenied") if denied else MockS3.serve(self.server, request)
+
+        foreign = self.create_with_foreign_delta("private")
+        self.stop_daemon()
+        self.enterContext(mock.patch.object(self.server, "serve", deny_daemon))
+        self.enterContext(mock.patch.dict(self.env, AWS_ACCESS_KEY_ID="client"))
+        self.start_daemon()
+        self.fails("has write id 2", "read", "default.private")
+        self.ctl("sql", "BEGIN; INSERT INTO private VALUES (9, 2); ROLLBACK; INSERT INTO private VALUES (3, 1)")
+        self.assertEqual(self.ctl("sql", "-o", "hive", "SELECT k FROM private WHERE p = 2"), "2\n")
+        self.fails("before this server issued write id 2", "read", "default.private")
+        self.start_remote_worker(env=self.env)
+        wait_for(lambda: "1 active" in self.ctl("status"), "the worker")
+        compacted = self.try_ctl("compact", "default.private/p=1", "--type", "major", "--wait")
+        self.assertIn("before this server issued write id 2", compacted.stdout + compacted.stderr)
+        del self.server.objects[foreign]
+        self.assertEqual(self.keys("default.private"), [1, 2, 3])
 
 
 class Queries(SlowStorageTest):

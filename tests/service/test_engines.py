@@ -97,6 +97,12 @@ class Scans(EngineTest):
         next(self.location(table).rglob("bucket_00000")).unlink()
         self.refuses("missing", "PlanScan", **scan)
 
+    def test_a_foreign_delta_in_a_quiet_table(self):
+        table = self.create("k int")
+        self.insert(table, [{"k": 1}])
+        (self.location(table) / "delta_0000002_0000002_0000").mkdir()
+        self.refuses("has write id 2", "PlanScan", **self.begin(table), partitions=[""])
+
     def test_deletes_in_the_wrong_buckets_file(self):
         case, table = self.fixture("hive-written/3.1.3/i-load-data/3-minor"), self.new_name()
         directory = self.writable_copy(case / "table", self.home / "warehouse" / table)

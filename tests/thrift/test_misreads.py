@@ -57,6 +57,15 @@ class Reads(LayoutTest):
             self.lock_partition(reader, table, "p=1")
         self.client.abort_txn(hive.AbortTxnRequest(reader))
 
+    def test_a_foreign_delta_in_a_quiet_table_suspends_it(self):
+        table = self.create("k int")
+        self.insert(table, [{"k": 1}])
+        foreign = self.location(table) / "delta_0000002_0000002_0000"
+        foreign.mkdir()
+        self.assertIn(f"{foreign} has write id 2", self.refusal(table))
+        foreign.rmdir()
+        wait_for(lambda: not self.refusal(table), "the next check")
+
     def test_a_file_that_is_known_to_be_damaged_stops_reads_until_it_is_repaired(self):
         table = self.create("k int", "--format", "text")
         self.insert(table, [{"k": 1}])

@@ -7,12 +7,14 @@
 
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
+#include "server/duties/checks/table_survey.h"
 #include "server/duties/table_facts.h"
 #include "server/state/compaction/compactions.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -225,7 +227,8 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         report_.unseen.insert(name);
       }
       const state::RecordUpdate& update = audit->update;
-      if (was_damaged || !audit->problems.empty() || !update.put.empty() || !update.erase.empty()) {
+      if (was_damaged || !audit->foreign.ok() || !audit->problems.empty() || !update.put.empty() ||
+          !update.erase.empty()) {
         audits.push_back(*std::move(audit));
       }
     }
@@ -243,6 +246,8 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(table));
+          for (const PartitionAudit& audit : *audits)
+            SKEP_RETURN_IF_ERROR(SuspendIfAhead(state, table, audit.foreign));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
           const bool stale = changed || now.table.cleaned_seq > seq;
@@ -366,6 +371,9 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   if (mode == AuditMode::kAccept)
     audit.output_may_appear = !RemoveAbandonedWork(fs, dir, view.txns);
   SKEP_ASSIGN_OR_RETURN(const bool is_present, ListIfPresent(fs, dir, audit.listing));
+  audit.foreign = table::ForeignWriteCheck(fs, table, view.write_ids, record).Run(audit.listing);
+  if (ReasonOf(audit.foreign) != ErrorReason::kTableAheadOfStore)
+    SKEP_RETURN_IF_ERROR(audit.foreign);
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(audit.listing, view.write_ids, visibility));
   SKEP_ASSIGN_OR_RETURN(FileSizes found,

@@ -31,6 +31,7 @@ struct PartitionAudit {
   state::RecordUpdate update;
   acid::Listing listing;           // empty if the directory is missing
   bool output_may_appear = false;  // when accepting: a worker's temporary directory is left
+  absl::Status foreign = {};       // of a table::ForeignWriteCheck, unconfirmed
 };
 
 // `view` and `record` must come from one command. Does not pin the table, so a problem may be the
@@ -66,7 +67,8 @@ struct AuditReport {
 };
 
 // Audits the partitions on `executor`, a few at a time, and updates the state. `done` runs there
-// too. Errors: kNoSuchTable; CANCELLED once `stop` returns true; those of the port.
+// too. Errors: kNoSuchTable; kTableAheadOfStore, which suspends the table; CANCELLED once `stop`
+// returns true; those of the port.
 void AuditFiles(CommandPort& port,
                 Executor& executor,
                 fs::FileSystem& fs,

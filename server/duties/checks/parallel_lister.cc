@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/duties/checks/table_survey.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/model/table.h"
 
 namespace skep::duties {
@@ -53,7 +53,7 @@ void ParallelLister::ListNext(const std::shared_ptr<Request>& request) {
   const absl::MutexLock lock(&mutex_);
   if (entries.ok()) {
     request->visit(partition, *entries);
-  } else if (IsRefusedRead(entries.status())) {
+  } else if (fs::IsRefusedRead(entries.status())) {
     request->refusal.Update(entries.status());
   } else if (partition.empty() || !absl::IsNotFound(entries.status())) {
     request->status.Update(entries.status());

@@ -97,16 +97,17 @@ void Sweeper::Pass() {
         if (since) news.used = state.files().UsedSince(*since);
         return news;
       },
-      [this](absl::StatusOr<News> news) {
+      [this, asked_at = clock_.MonoNow()](absl::StatusOr<News> news) {
         if (!news.ok()) return Finish(news.status());
         seen_ = news->seen;
-        ChooseVisits(news->targets, std::move(news->used));
+        ChooseVisits(news->targets, std::move(news->used), asked_at);
         VisitNext();
       });
 }
 
 void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
-                           std::map<TableId, std::set<std::string>> used) {
+                           std::map<TableId, std::set<std::string>> used,
+                           MonoTime read_at) {
   const SweepPeriods periods{options_.trash_retention,
                              options_.aborted_retention,
                              options_.quiet_interval,
@@ -116,6 +117,9 @@ void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
     Visit& visit = visits_[target.id] = std::move(before[target.id]);
     visit.used.merge(used[target.id]);
     if (target.partition_levels > 0) visit.used.erase("");
+    if (visit.verified_all && read_at >= visit.listed_all + std::chrono::hours(1) &&
+        !target.next_write_id.is_none())
+      visit.issued.Observe(target.next_write_id, read_at);
     const auto scope = visit.DueScope(target, periods, clock_.MonoNow(), fs_);
     if (scope != SweepSchedule::Scope::kNothing)
       due_.emplace(target.suspended_at ? due_.begin() : due_.end(), target, scope);
@@ -133,7 +137,7 @@ absl::StatusOr<TableSurvey> Sweeper::Survey(Visit& visit) {
       if (!fs::IsInside(target.location, dir)) return false;  // the table has moved
       const absl::Status status = fs_.List(dir).status();
       first.Update(status);
-      return IsRefusedRead(status) && !stop();
+      return fs::IsRefusedRead(status) && !stop();
     };
     // The visit could neither clean nor check anything new.
     if (!target.suspended_at && std::ranges::all_of(visit.unlisted, is_refused) && !first.ok())
@@ -194,7 +198,35 @@ void Sweeper::Judge(bool in_service) {
   resumed_ |= was_suspended && suspension.ok();
   if (is_partial && suspension.ok()) return AdmitUnlisted();
   if (!survey.ok() || !suspension.ok()) return Conclude();
-  Audit();
+  DateUncommitted();
+}
+
+// What has an open or aborted write id may be removed, so it must not be older than that id.
+void Sweeper::DateUncommitted() {
+  const WriteIdTimes& times = visits_[current_.target.id].issued;
+  if (times.empty() || options_.watermarks == nullptr) return Audit();
+  const TableSurvey suspects = UncommittedDirectories(*current_.survey, current_.facts.write_ids);
+  if (suspects.empty()) return Audit();
+  state::TableView view = current_.facts;
+  const Timestamp now = options_.watermarks->ReadStorageClock(view.table).value_or(clock_.Now());
+  view.issued.early = times.Periods(now, clock_.MonoNow());
+  const absl::Status found = CheckEarlyWriteIds(fs_, suspects, view);
+  if (found.ok()) return Audit();
+  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) {
+    current_.survey = found;
+    return Conclude();
+  }
+  current_.suspension = found;
+  // The check after a restart must come to the same result.
+  AskStatus(
+      [table = view.table.id, periods = view.issued.early](
+          state::State& state, state::Now, state::Unit& unit) {
+        if (state.catalog().FindTable(table) == nullptr) return absl::OkStatus();
+        for (const auto& [first, since] : periods)
+          state.files().NoteEarlyWriteId(table, WriteId(first), since, unit);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status&) { Conclude(); });
 }
 
 void Sweeper::AdmitUnlisted() {
@@ -214,6 +246,7 @@ void Sweeper::AdmitUnlisted() {
 void Sweeper::Audit() {
   const TableId table = current_.target.id;
   Visit& visit = visits_[table];
+  if (current_.lists_all) visit.issued = {};
   const bool all =
       current_.lists_all &&
       (!visit.verified_all || visit.began >= *visit.verified_all + options_.quiet_interval);
@@ -252,7 +285,9 @@ void Sweeper::Audit() {
 
 void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   if (stopping()) return Finish(absl::OkStatus());
-  if (ReasonOf(report.status()) == ErrorReason::kNoSuchTable) return VisitNext();
+  const ErrorReason reason = ReasonOf(report.status());
+  if (reason == ErrorReason::kNoSuchTable || reason == ErrorReason::kTableAheadOfStore)
+    return VisitNext();
   const TableId table = current_.target.id;
   Visit& visit = visits_[table];
   visit.aborted_count = -1;  // keeps the table due unless the visit gets to Conclude

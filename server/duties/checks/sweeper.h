@@ -13,6 +13,7 @@
 #include "server/duties/checks/sweep_schedule.h"
 #include "server/duties/checks/table_survey.h"
 #include "server/duties/checks/watermarks.h"
+#include "server/duties/checks/write_id_times.h"
 #include "server/duties/duty.h"
 #include "server/state/history/history.h"
 #include "storage/compact/clean.h"
@@ -36,7 +37,7 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
-    Watermarks* watermarks = nullptr;  // admit the tables that cannot be listed whole
+    Watermarks* watermarks = nullptr;  // read the storage's clock
   };
 
   // The references must outlive the sweeper.
@@ -48,6 +49,7 @@ class Sweeper final : public Duty {
     bool free_of_aborted_outputs = false;
     std::optional<MonoTime> compacted;  // for skep.erase.within
     std::vector<std::string> unlisted;  // the refused directories, if all others have passed
+    WriteIdTimes issued;                // once the whole table has not been listed for an hour
   };
 
   // The visit under way.
@@ -64,11 +66,13 @@ class Sweeper final : public Duty {
 
   void Pass() override;
   void ChooseVisits(const std::vector<state::SweepTarget>& targets,
-                    std::map<TableId, std::set<std::string>> used);
+                    std::map<TableId, std::set<std::string>> used,
+                    MonoTime read_at);
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
   void Judge(bool in_service);
   void AdmitUnlisted();
+  void DateUncommitted();
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/state/table_check.h"
+#include "storage/fs/storage_fault.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::duties {
@@ -140,7 +141,7 @@ void TableChecker::List(const Target& target,
                         ParallelLister::Visit visit,
                         ParallelLister::Done done) {
   auto finish = [this, table = target.id, done = std::move(done)](absl::Status status) mutable {
-    if (!IsRefusedRead(status)) return done(std::move(status));
+    if (!fs::IsRefusedRead(status)) return done(std::move(status));
     InLoop(table, [this, table](state::State&) { tables_.at(table).has_unlisted = true; });
     done(absl::OkStatus());
   };

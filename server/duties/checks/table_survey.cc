@@ -1,67 +1,26 @@
 #include "server/duties/checks/table_survey.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 
 #include <fmt/format.h>
 
 #include "server/state/table_check.h"
 #include "storage/acid/obsolete.h"
-#include "storage/base/clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
-#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/for_each.h"
 #include "storage/table/partition_walk.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::duties {
 namespace {
-
-// The server's own abort of such an id says nothing about another system's write.
-std::string AdviceOnReusedIds(const state::TableView& view) {
-  std::vector<std::string> periods;
-  const auto& early = view.early_write_ids;
-  for (auto next = early.begin(); next != early.end();) {
-    const auto& [first, since] = *next++;
-    const int64_t end = next == early.end() ? view.table.next_write_id.value() : next->first;
-    if (first < end && view.write_ids.ids.RangeValidity(first, end - 1) != RangeAnswer::kAll)
-      periods.push_back(fmt::format("from {} since {}", first, FormatRfc3339(since)));
-  }
-  if (periods.empty()) return "";
-  return fmt::format(
-      ". Note for `register` that this server has issued write ids {}; older directories with such "
-      "ids are another system's",
-      JoinText(periods, " and "));
-}
-
-absl::Status AheadOfStore(const state::TableView& view,
-                          const std::string& path,
-                          std::string_view why) {
-  const TableRow& table = view.table;
-  // A reply has no room for a long path twice.
-  const std::string location = table.location.size() > 300 ? "TABLE_DIRECTORY" : table.location;
-  return MakeError(
-      ErrorReason::kTableAheadOfStore,
-      fmt::format(
-          "{0} is ahead of the store, so it is not read, written or cleaned: {1} {2}{4}. If "
-          "there is a newer store, start skepd on that. If the directory does not belong "
-          "to the table, move it out and wait for the next check. Otherwise save the "
-          "output of SHOW CREATE TABLE to FILE, run `skepctl drop table {0}` (the files "
-          "stay), and run `skepctl register table {0} {3} --ddl FILE`",
-          table.name.ToString(),
-          Printable(path),
-          why,
-          Printable(location),
-          AdviceOnReusedIds(view)),
-      {{"table", table.name.ToString()}, {"path", path}});
-}
 
 // An input of the uncommitted `output` that is gone although nothing committed replaces it. Only
 // a commit that the store has forgotten explains that.
@@ -97,14 +56,13 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
   if (IsReplica(table)) return absl::OkStatus();
   for (const auto& [partition, found] : survey) {
     const std::string dir = PartitionDirectory(table.location, partition);
+    const FileRecord record{.partition = partition, .issued = view.issued};
+    const table::ForeignWriteCheck check(fs, table, view.write_ids, record);
+    SKEP_RETURN_IF_ERROR(check.CheckIssued(found.listing));
     for (const acid::AcidDir& listed : found.listing.dirs) {
       const acid::AcidDirName& name = listed.name;
       std::string why;
-      if (name.max_write_id >= table.next_write_id.value()) {
-        why = fmt::format("has write id {}, but the last one issued is {}",
-                          name.max_write_id,
-                          table.next_write_id.value() - 1);
-      } else if (name.visibility > highest_txn) {
+      if (name.visibility > highest_txn) {
         why = fmt::format("was written by transaction {}, but the last one issued was {}",
                           name.visibility.value(),
                           highest_txn.value());
@@ -114,37 +72,10 @@ absl::Status CheckNotAhead(fs::FileSystem& fs,
           why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
         }
       }
-      if (!why.empty()) return AheadOfStore(view, fs::JoinPath(dir, name.name), why);
+      if (!why.empty()) return check.AheadOfStore(name.name, why);
     }
   }
   return absl::OkStatus();
-}
-
-// Whether anything in `dir` was written before `time`. Where files can be renamed, LOAD DATA moves
-// older ones in, so there only directories and files with row ids count.
-absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
-                                      const std::string& dir,
-                                      TableKind kind,
-                                      Timestamp time) {
-  const bool has_rename = !fs::IsObjectStore(dir);
-  std::vector<std::string> paths;
-  if (has_rename) paths.push_back(dir);
-  const auto visit = [&](fs::TreeEntry& entry) {
-    entry.skip = has_rename && (kind != TableKind::kFullAcid || !entry.name.starts_with("bucket_"));
-    if (!entry.skip && entry.kind != fs::EntryKind::kDirectory) paths.push_back(entry.path);
-    return absl::OkStatus();
-  };
-  const auto on_failure = [has_rename](const absl::Status& error, const std::string&) {
-    // The directory's own time must do if only its writer may open it.
-    return has_rename && IsRefusedRead(error) ? absl::OkStatus() : fs::IgnoreNotFound(error);
-  };
-  SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, dir, visit, on_failure));
-  for (const std::string& path : paths) {
-    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
-    SKEP_RETURN_IF_ERROR(fs::IgnoreNotFound(info.status()));
-    if (info.ok() && info->modified < time) return true;
-  }
-  return false;
 }
 
 // Without a record of files, only the write ids show that an empty directory should have some. A
@@ -181,11 +112,6 @@ SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
   return found;
 }
 
-bool IsRefusedRead(const absl::Status& error) {
-  return ReasonOf(error) == ErrorReason::kStorageUnreadable &&
-         fs::FaultOf(error) != fs::StorageFault::kUnreachable;
-}
-
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop,
@@ -195,7 +121,7 @@ absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
   const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
     if (stop()) return interrupted;
     if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
-    if (refusals != nullptr && IsRefusedRead(dir.entries.status())) {
+    if (refusals != nullptr && fs::IsRefusedRead(dir.entries.status())) {
       refusals->directories.push_back(dir.path);
       refusals->first.Update(dir.entries.status());
       return absl::OkStatus();
@@ -232,33 +158,39 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
+TableSurvey UncommittedDirectories(const TableSurvey& survey, const WriteIdSnapshot& write_ids) {
+  TableSurvey uncommitted;
+  for (const auto& [partition, found] : survey) {
+    for (const acid::AcidDir& dir : found.listing.dirs) {
+      if (!write_ids.ids.IsValid(dir.name.max_write_id))
+        uncommitted[partition].listing.dirs.push_back(dir);
+    }
+  }
+  return uncommitted;
+}
+
 absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
                                 const TableSurvey& survey,
                                 const state::TableView& view) {
-  const TableRow& table = view.table;
-  const auto& early = view.early_write_ids;
-  if (early.empty() || IsReplica(table)) return absl::OkStatus();
-  std::vector<std::pair<std::string, int64_t>> suspects;
-  for (const auto& [partition, found] : survey) {
-    for (const acid::AcidDir& dir : found.listing.dirs) {
-      if (dir.name.max_write_id < early.begin()->first) continue;
-      suspects.emplace_back(
-          fs::JoinPath(PartitionDirectory(table.location, partition), dir.name.name),
-          dir.name.max_write_id);
-    }
-  }
-  return table::ForEachRequest(table.location, suspects.size(), [&](size_t i) -> absl::Status {
-    const auto& [path, write_id] = suspects[i];
-    const Timestamp since = std::prev(early.upper_bound(write_id))->second;
-    SKEP_ASSIGN_OR_RETURN(const bool is_older, WasWrittenBefore(fs, path, table.kind, since));
-    if (!is_older) return absl::OkStatus();
-    const std::string why = fmt::format(
-        "was there before this server issued write id {} (if you are sure that a client of this "
-        "server wrote it, its times are wrong: touch it and its files, and it will count as "
-        "part of that write)",
-        write_id);
-    return AheadOfStore(view, path, why);
+  if (view.issued.early.empty()) return absl::OkStatus();
+  std::vector<const TableSurvey::value_type*> partitions;
+  for (const auto& entry : survey) partitions.push_back(&entry);
+  return table::ForEachRequest(view.table.location, partitions.size(), [&](size_t i) {
+    const FileRecord record{.partition = partitions[i]->first, .issued = view.issued};
+    return table::ForeignWriteCheck(fs, view.table, view.write_ids, record)
+        .CheckEarlyIds(partitions[i]->second.listing);
   });
+}
+
+absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found) {
+  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) return found;
+  const TableRow* const row = state.catalog().FindTable(table);
+  // The old directory of a table that has moved says nothing about the new one.
+  if (row == nullptr || !fs::IsInside(row->location, MetadataOf(found)["path"]) ||
+      !table::IsStillAhead(found, state.files().IssuedIds(table)))
+    return absl::OkStatus();
+  state.files().SuspendTable(table, found);
+  return found;
 }
 
 absl::Status JudgeSurvey(fs::FileSystem& fs,
@@ -276,7 +208,7 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
     return absl::OkStatus();  // a table that has passed once stays in service
   }
   constexpr auto kFailed = state::CheckProgress::kFailed;
-  if (IsRefusedRead(error)) {
+  if (fs::IsRefusedRead(error)) {
     const std::string message =
         fmt::format("{} cannot be checked against the store ({}); let skepd read that path",
                     target.name.ToString(),

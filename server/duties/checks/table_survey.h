@@ -31,9 +31,6 @@ SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries);
 // By partition name, registered or not. An unpartitioned table has one entry with an empty name.
 using TableSurvey = std::map<std::string, SurveyedDirectory>;
 
-// Whether the storage answered, but did not let the server read.
-bool IsRefusedRead(const absl::Status& error);
-
 struct Refusals {
   std::vector<std::string> directories;
   absl::Status first;
@@ -55,12 +52,18 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
+// Those whose last write id is open or aborted.
+TableSurvey UncommittedDirectories(const TableSurvey& survey, const WriteIdSnapshot& write_ids);
 
 // Finds what was ahead of the store until the same write id was issued early. Such a directory is
 // older than the period in which the id was issued. Errors: kTableAheadOfStore; those of reading.
 absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
                                 const TableSurvey& survey,
                                 const state::TableView& view);
+
+// Confirms the result of a table::ForeignWriteCheck inside a command. Returns OK if it no longer
+// holds, and otherwise `found`.
+absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found);
 
 // Why the table must be suspended, or OK. An error with a CheckProgress only keeps a table that is
 // in service from being cleaned. `view` must be newer than `survey`.

@@ -54,6 +54,8 @@ class Watermarks {
   // For a table whose check passes although it has left out a directory. Reads the storage's clock,
   // and returns what the loop must run before the table goes into service.
   std::function<void(state::State&, state::Unit&)> AdmitUnlisted(const TableRow& table);
+  // Writes a file to learn the time. Unset if that fails.
+  std::optional<Timestamp> ReadStorageClock(const TableRow& table);
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
 
@@ -61,7 +63,6 @@ class Watermarks {
   // Empty for a table outside the roots.
   std::string PathOf(const TableRow& table) const;
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
-  std::optional<Timestamp> ReadStorageClock(const TableRow& table);
   void Update(const state::State& state, TableId table, bool changed);
   // Empty `contents` remove the file.
   void Put(const std::string& path, std::string contents);

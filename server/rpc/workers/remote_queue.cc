@@ -50,8 +50,6 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   if (response.has_files()) {
     SKEP_ASSIGN_OR_RETURN(claimed.files, wire::FromProto(response.files()));
   }
-  for (const auto& [first, since] : response.early_write_ids())
-    claimed.early_write_ids[first] = Timestamp(Timestamp::duration(since));
   return std::optional(std::move(claimed));
 }
 

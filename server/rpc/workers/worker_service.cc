@@ -32,8 +32,6 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   response.set_hive3_names(claimed->naming != OutputNaming::kHive4);
   response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
   if (claimed->files) wire::ToProto(*claimed->files, response.mutable_files());
-  for (const auto& [first, since] : claimed->early_write_ids)
-    (*response.mutable_early_write_ids())[first] = since.time_since_epoch().count();
   return response;
 }
 

@@ -10,6 +10,7 @@
 
 #include "server/state/notifications/notification.h"
 #include "server/state/state.h"
+#include "storage/model/file_record.h"
 #include "storage/model/trino_mode.h"
 
 namespace skep::state {
@@ -111,9 +112,7 @@ struct TableView {
   // The partitions where a compaction may have left files, and those of them where it will go on.
   std::set<std::string> interrupted = {};
   std::set<std::string> resuming = {};
-  // Until the sweeper has listed the whole table: the first write id of each period in which it was
-  // used unchecked, and when that period began by the storage's clock.
-  std::map<int64_t, Timestamp> early_write_ids = {};
+  IssuedWriteIds issued = {};
 };
 
 // Databases, tables and partitions. A part of State, whose rules apply.

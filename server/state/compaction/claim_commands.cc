@@ -183,8 +183,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
-  view.files = s.files.Of(table, row.partition);
-  view.early_write_ids = s.parts.files.EarlyWriteIds(table.id);
+  SKEP_ASSIGN_OR_RETURN(view.files, s.parts.files.RecordOf(table.id, row.partition));
   const WriteId high(view.write_ids.ids.high);
   if (row.type == CompactionType::kMinor &&
       DeltaWouldShowLaterWrites(s, table, txn.row.snapshot_seq, high)) {
@@ -209,6 +208,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::PreviewClaim(
   const std::string partition = s.registry.DirectoryOf(table->id, spelled);
   SKEP_RETURN_IF_ERROR(CheckCompactionRequest(s, *table, partition, command));
   SKEP_ASSIGN_OR_RETURN(TableView view, impl_->parts.catalog.View(table->id));
+  SKEP_ASSIGN_OR_RETURN(FileRecord record, s.parts.files.RecordOf(table->id, partition));
   return ClaimedCompaction{{.partition = partition,
                             .type = command.type,
                             .txn = s.txns.next(),
@@ -217,7 +217,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::PreviewClaim(
                            view.write_ids.ForCompactor(),
                            std::move(view.txns),
                            NamingOf(*table, s.options),
-                           s.files.Of(*table, partition)};
+                           std::move(record)};
 }
 
 bool Compactions::WakesCompactors(const Unit& unit) const {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -56,8 +55,7 @@ struct ClaimedCompaction {
   WriteIdSnapshot write_ids;  // compactor's view
   TxnSnapshot txns;
   OutputNaming naming = OutputNaming::kHive4;
-  std::optional<FileRecord> files = {};               // unset: the server keeps no record
-  std::map<int64_t, Timestamp> early_write_ids = {};  // as in TableView
+  std::optional<FileRecord> files = {};  // unset: the server keeps no record
 };
 struct HeartbeatCompaction {
   CompactionId id;

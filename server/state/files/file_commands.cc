@@ -32,10 +32,14 @@ absl::StatusOr<FileRecord> Files::RecordOf(TableId table, const std::string& par
   const Registry& registry = impl_->registry;
   const TableRow* row = registry.Find(table);
   if (row == nullptr) row = registry.RowOfDropped(table);
-  if (row != nullptr) return impl_->files.Of(*row, partition);
-  return MakeError(ErrorReason::kNoSuchTable,
-                   "there is no table with id " + table.ToString() + "; it may have been dropped",
-                   {{"table", table.ToString()}});
+  if (row == nullptr) {
+    return MakeError(ErrorReason::kNoSuchTable,
+                     "there is no table with id " + table.ToString() + "; it may have been dropped",
+                     {{"table", table.ToString()}});
+  }
+  FileRecord record = impl_->files.Of(*row, partition);
+  record.issued = IssuedIds(table);
+  return record;
 }
 
 std::vector<std::string> Files::StoredPartitions(TableId table) const {

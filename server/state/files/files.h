@@ -61,6 +61,7 @@ struct SweepTarget {
   Timestamp erased_at{};
   int64_t files = 0;  // in the record
   int64_t bytes = 0;
+  WriteId next_write_id = {};  // none for a replica
 };
 
 // The record of each table's files, and what comparing it with the directories has found. A part of
@@ -102,8 +103,8 @@ class Files {
   // Stores that the write ids from `id` on are issued after `since`, although some directories are
   // unchecked. A later check can then tell these writes from another system's.
   void NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit);
-  // As in TableView.
-  std::map<int64_t, Timestamp> EarlyWriteIds(TableId table) const;
+  // Empty for a replica or a dropped table.
+  IssuedWriteIds IssuedIds(TableId table) const;
   void ForgetEarlyWriteIds(TableId table, Unit& unit);
   // From now on `ids` count as committed. No directory may hold rows of them.
   void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
+#include "storage/model/replica_source.h"
 
 namespace skep::state {
 
@@ -26,7 +27,8 @@ std::vector<SweepTarget> Files::SweepTargets() const {
                        .retention = s.RetentionOf(table),
                        .erased_at = s.history.ErasedAt(id),
                        .files = s.files.TotalsOf(id).files,
-                       .bytes = s.files.TotalsOf(id).bytes});
+                       .bytes = s.files.TotalsOf(id).bytes,
+                       .next_write_id = IsReplica(table) ? WriteId() : table.next_write_id});
     if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
       targets.back().suspended_at = it->second.highest_txn;
     }
@@ -85,11 +87,13 @@ void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& u
   impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
 }
 
-std::map<int64_t, Timestamp> Files::EarlyWriteIds(TableId table) const {
-  std::map<int64_t, Timestamp> ids;
+IssuedWriteIds Files::IssuedIds(TableId table) const {
+  const TableRow* const row = impl_->registry.Find(table);
+  if (row == nullptr || IsReplica(*row)) return {};
+  IssuedWriteIds ids{row->next_write_id};
   for (const auto& [since, first] :
        impl_->attachments.GetAll(kEarlyWriteIdKey, table.ToString() + "."))
-    DecodeStored(since, ids[first]);
+    DecodeStored(since, ids.early[first]);
   return ids;
 }
 

@@ -199,8 +199,12 @@ class ProvisionalTableTest : public TableCheckerTest {
     world_.RunOnce(sweeper);
   }
 
-  Sweeper MakeSweeper() {
-    return {{.watermarks = &checks_->watermarks}, world_.port, world_.executor, world_.clock, fs_};
+  Sweeper MakeSweeper(std::chrono::milliseconds interval = std::chrono::seconds(5)) {
+    return {{.interval = interval, .watermarks = &checks_->watermarks},
+            world_.port,
+            world_.executor,
+            world_.clock,
+            fs_};
   }
 
   absl::Status Suspension() { return state().files().CheckNotSuspended(table_); }
@@ -275,6 +279,57 @@ TEST_F(ProvisionalTableTest, AForeignDeltaIsFoundOnceItsDirectoryCanBeListed) {
       Sweep();
     }
     ASSERT_THAT(Suspension(), IsOk());
+  }
+}
+
+TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionSurvivesAnAbortedWriteWithItsId) {
+  // The storage's clock is real, so the files have to grow older as the server's time passes.
+  // That must end with a suspension, which stores a time by that clock.
+  const auto pass = [&](std::chrono::minutes time) {
+    for (; time.count() > 0 && Suspension().ok(); time -= std::chrono::minutes(10)) {
+      for (const auto& entry : std::filesystem::recursive_directory_iterator(world_.Dir("p", "")))
+        std::filesystem::last_write_time(entry, entry.last_write_time() - std::chrono::minutes(10));
+      world_.executor.Advance(std::chrono::minutes(10));
+    }
+  };
+  for (unsigned seed = 0; seed < 16; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    Sweeper sweeper = MakeSweeper(std::chrono::minutes(10));
+    sweeper.Start();
+    pass(std::chrono::minutes(10));
+    const unsigned commits = random() % 4;
+    const WriteId id(world_.Table("p").next_write_id.value() + commits);
+    const std::string foreign = seed % 4 == 0 ? "" : WriteDelta("k=2", id);
+    pass(std::chrono::minutes(80));
+    for (unsigned i = 0; i < commits; ++i) {
+      // Without a list of files, the commit would have the table listed.
+      const state::CommitTxn commit{world_.Open(), {{.table = NameOf("p"), .files_listed = true}}};
+      world_.Allocate(commit.txn, "p");
+      EXPECT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
+        return s.Commit(commit, now, unit).status();
+      }),
+                  IsOk());
+      pass(std::chrono::minutes(random() % 100));
+    }
+    EXPECT_THAT(Suspension(), IsOk());
+    const TxnId txn = world_.Open();
+    const std::string own = WriteDelta("k=1", world_.Allocate(txn, "p"));
+    if (random() % 2 == 0) {
+      Write(/*commits=*/false);  // has the table listed while `txn` is open
+      pass(std::chrono::minutes(10));
+    }
+    world_.Abort(txn);
+    pass(std::chrono::minutes(10));
+    world_.Stop(sweeper);
+    EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+    KillAndStart();
+    Sweep();
+    EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+    if (!foreign.empty()) EXPECT_GT(std::filesystem::remove_all(foreign), 0);
+    Sweep();
+    ASSERT_THAT(Suspension(), IsOk());
+    EXPECT_FALSE(std::filesystem::exists(own));
   }
 }
 
@@ -359,10 +414,10 @@ TEST_F(ProvisionalTableTest, EarlyWriteIdsAreKeptUntilAWholeSweep) {
   Write(/*commits=*/true);
   Write(/*commits=*/true);
   Restart();
-  EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::ElementsAre(::testing::Key(4)));
+  EXPECT_THAT(state().files().IssuedIds(table_).early, ::testing::ElementsAre(::testing::Key(4)));
   Sweep();
   Restart();
-  EXPECT_THAT(state().files().EarlyWriteIds(table_), ::testing::IsEmpty());
+  EXPECT_THAT(state().files().IssuedIds(table_).early, ::testing::IsEmpty());
 }
 
 TEST_F(ProvisionalTableTest, TheErrorForALaterIdAlsoWarnsOfTheReusedOne) {
