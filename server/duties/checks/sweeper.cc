@@ -165,22 +165,27 @@ void Sweeper::VisitNext() {
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (stopping()) return Finish(absl::OkStatus());
   // The table may have been checked on demand, and used, since the pass began.
-  using Facts = std::pair<TableFacts, bool>;  // and whether it is in service
+  struct Facts {
+    TableFacts table;
+    bool in_service;
+    IdSet unrecorded;
+  };
   Ask<Facts>(
       [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
+        SKEP_ASSIGN_OR_RETURN(FileRecord record, state.files().RecordOf(facts.table.id, ""));
         const bool in_service = state.files().CheckNotSuspended(facts.table.id).ok();
-        return Facts(std::move(facts), in_service);
+        return Facts{std::move(facts), in_service, std::move(record.unrecorded)};
       },
       [this](absl::StatusOr<Facts> facts) {
         if (WasNotTaken(facts.status())) return Finish(facts.status());
-        if (!facts.ok() || facts->first.table.id != current_.target.id) return VisitNext();
-        current_.facts = std::move(facts->first);
-        Judge(facts->second);
+        if (!facts.ok() || facts->table.table.id != current_.target.id) return VisitNext();
+        current_.facts = std::move(facts->table);
+        Judge(facts->in_service, facts->unrecorded);
       });
 }
 
-void Sweeper::Judge(bool in_service) {
+void Sweeper::Judge(bool in_service, const IdSet& unrecorded) {
   auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
@@ -198,14 +203,16 @@ void Sweeper::Judge(bool in_service) {
   resumed_ |= was_suspended && suspension.ok();
   if (is_partial && suspension.ok()) return AdmitUnlisted();
   if (!survey.ok() || !suspension.ok()) return Conclude();
-  DateUncommitted();
+  DateUnrecorded(unrecorded);
 }
 
-// What has an open or aborted write id may be removed, so it must not be older than that id.
-void Sweeper::DateUncommitted() {
+// A directory that is about to be recorded or removed on the strength of its write id must not be
+// older than that id.
+void Sweeper::DateUnrecorded(const IdSet& unrecorded) {
   const WriteIdTimes& times = visits_[current_.target.id].issued;
   if (times.empty() || options_.watermarks == nullptr) return Audit();
-  const TableSurvey suspects = UncommittedDirectories(*current_.survey, current_.facts.write_ids);
+  const TableSurvey suspects =
+      UnrecordedDirectories(*current_.survey, current_.facts.write_ids, unrecorded);
   if (suspects.empty()) return Audit();
   state::TableView view = current_.facts;
   const Timestamp now = options_.watermarks->ReadStorageClock(view.table).value_or(clock_.Now());

@@ -70,9 +70,9 @@ class Sweeper final : public Duty {
                     MonoTime read_at);
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
-  void Judge(bool in_service);
+  void Judge(bool in_service, const IdSet& unrecorded);
   void AdmitUnlisted();
-  void DateUncommitted();
+  void DateUnrecorded(const IdSet& unrecorded);
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();

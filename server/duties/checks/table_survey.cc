@@ -158,15 +158,18 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
-TableSurvey UncommittedDirectories(const TableSurvey& survey, const WriteIdSnapshot& write_ids) {
-  TableSurvey uncommitted;
+TableSurvey UnrecordedDirectories(const TableSurvey& survey,
+                                  const WriteIdSnapshot& write_ids,
+                                  const IdSet& unrecorded) {
+  TableSurvey chosen;
   for (const auto& [partition, found] : survey) {
     for (const acid::AcidDir& dir : found.listing.dirs) {
-      if (!write_ids.ids.IsValid(dir.name.max_write_id))
-        uncommitted[partition].listing.dirs.push_back(dir);
+      const int64_t id = dir.name.max_write_id;
+      if (!write_ids.ids.IsValid(id) || unrecorded.Contains(id))
+        chosen[partition].listing.dirs.push_back(dir);
     }
   }
-  return uncommitted;
+  return chosen;
 }
 
 absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,

@@ -52,8 +52,10 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
-// Those whose last write id is open or aborted.
-TableSurvey UncommittedDirectories(const TableSurvey& survey, const WriteIdSnapshot& write_ids);
+// Those whose last write id is open, aborted, or one of the committed `unrecorded` ones.
+TableSurvey UnrecordedDirectories(const TableSurvey& survey,
+                                  const WriteIdSnapshot& write_ids,
+                                  const IdSet& unrecorded);
 
 // Finds what was ahead of the store until the same write id was issued early. Such a directory is
 // older than the period in which the id was issued. Errors: kTableAheadOfStore; those of reading.

@@ -282,7 +282,7 @@ TEST_F(ProvisionalTableTest, AForeignDeltaIsFoundOnceItsDirectoryCanBeListed) {
   }
 }
 
-TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionSurvivesAnAbortedWriteWithItsId) {
+TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionIsNotTakenForALaterWriteWithItsId) {
   // The storage's clock is real, so the files have to grow older as the server's time passes.
   // That must end with a suspension, which stores a time by that clock.
   const auto pass = [&](std::chrono::minutes time) {
@@ -292,7 +292,7 @@ TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionSurvivesAnAbortedWrit
       world_.executor.Advance(std::chrono::minutes(10));
     }
   };
-  for (unsigned seed = 0; seed < 16; ++seed) {
+  for (unsigned seed = 0; seed < 18; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
     Sweeper sweeper = MakeSweeper(std::chrono::minutes(10));
@@ -315,11 +315,16 @@ TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionSurvivesAnAbortedWrit
     EXPECT_THAT(Suspension(), IsOk());
     const TxnId txn = world_.Open();
     const std::string own = WriteDelta("k=1", world_.Allocate(txn, "p"));
-    if (random() % 2 == 0) {
+    const bool engine_commits = seed % 3 == 0;
+    if (seed % 3 == 1) {
       Write(/*commits=*/false);  // has the table listed while `txn` is open
       pass(std::chrono::minutes(10));
     }
-    world_.Abort(txn);
+    if (engine_commits) {
+      EXPECT_THAT(world_.Commit(txn), IsOk());
+    } else {
+      world_.Abort(txn);
+    }
     pass(std::chrono::minutes(10));
     world_.Stop(sweeper);
     EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
@@ -329,7 +334,7 @@ TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionSurvivesAnAbortedWrit
     if (!foreign.empty()) EXPECT_GT(std::filesystem::remove_all(foreign), 0);
     Sweep();
     ASSERT_THAT(Suspension(), IsOk());
-    EXPECT_FALSE(std::filesystem::exists(own));
+    EXPECT_EQ(std::filesystem::exists(own), engine_commits);
   }
 }
 
