@@ -28,6 +28,9 @@ namespace {
 constexpr size_t kListingThreads = 32;
 constexpr size_t kPartitionsPerThread = 8;
 constexpr size_t kMaxRememberedTables = 1000;
+// A check holds for this many times as long as it took, up to the limit.
+constexpr int kHoldFactor = 20;
+constexpr std::chrono::hours kMaxHold{1};
 
 // Of open transactions other than compactions.
 std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& table) {
@@ -65,7 +68,6 @@ struct ReadGuard::Scan {
   std::vector<FileRecord> partitions = {};
   std::set<std::string> damaged = {};
   WriteIdSnapshot write_ids = {};  // that the reader has
-  MonoTime time = {};
 };
 
 absl::Status ReadGuard::Resolve(const state::State& state,
@@ -97,8 +99,7 @@ absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
   const TableName& table = write_ids.table;
   Scan scan;
   std::set<TxnId> readers;
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
-    scan.time = now.mono;
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     std::set<std::string> partitions;
     for (const LockRow& lock : ReadLocksOn(state, table)) {
       partitions.insert(lock.resource.partition);
@@ -123,8 +124,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
                                   Reader reader) {
   Scan scan{.reader = reader};
   std::shared_ptr<const WriteIdSnapshot> sent;
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
-    scan.time = now.mono;
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     if (const auto found = sent_.find({txn, table}); found != sent_.end()) sent = found->second;
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
@@ -140,7 +140,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
 
 absl::Status ReadGuard::CheckGranted(LockId lock) {
   std::vector<Scan> scans;
-  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now now, state::Unit&) {
+  SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     std::map<TableName, std::set<std::string>> reads;
     for (const LockRow& row : state.Locks({.after = lock, .after_component = 0, .limit = 1})) {
       if (row.kind == LockKind::kSharedRead)
@@ -149,8 +149,7 @@ absl::Status ReadGuard::CheckGranted(LockId lock) {
     for (const auto& [table, locked] : reads) {
       const std::set<std::string> partitions = InterruptedAmong(state, table, locked);
       if (partitions.empty()) continue;
-      SKEP_RETURN_IF_ERROR(
-          Resolve(state, table, partitions, scans.emplace_back(Scan{.time = now.mono})));
+      SKEP_RETURN_IF_ERROR(Resolve(state, table, partitions, scans.emplace_back()));
     }
     return absl::OkStatus();
   }));
@@ -163,12 +162,13 @@ absl::Status ReadGuard::Check(Scan scan) {
   const ValidIds& ids = scan.write_ids.ids;
   // An open write can add a batch to a partition without changing the write ids.
   const bool remembers = fs::IsUri(table.location) && ids.open.empty();
+  const MonoTime began = clock_.MonoNow();
   if (remembers) {
     const absl::MutexLock lock(&mutex_);
     if (passed_.size() > kMaxRememberedTables) passed_.clear();
     Passed& passed = passed_[table.id];
-    if (passed.write_ids != ids || scan.time >= passed.since + std::chrono::hours(1))
-      passed = {.write_ids = ids, .since = scan.time};
+    if (passed.write_ids != ids || began >= std::min(passed.until, passed.since + kMaxHold))
+      passed = {.write_ids = ids, .since = began};
     std::erase_if(scan.partitions, [&](const FileRecord& one) {
       return passed.partitions.contains(one.partition) && !scan.damaged.contains(one.partition) &&
              !scan.now.interrupted.contains(one.partition);
@@ -192,9 +192,12 @@ absl::Status ReadGuard::Check(Scan scan) {
                                                     scan.write_ids,
                                                     visibility));
     if (!remembers || found[task.index]) return absl::OkStatus();
+    const MonoTime now = clock_.MonoNow();
     const absl::MutexLock lock(&mutex_);
-    if (Passed& passed = passed_[table.id]; passed.write_ids == ids)
+    if (Passed& passed = passed_[table.id]; passed.write_ids == ids) {
       passed.partitions.insert(partition);
+      passed.until = std::max(passed.until, now + kHoldFactor * (now - began));
+    }
     return absl::OkStatus();
   }));
 

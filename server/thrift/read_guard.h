@@ -31,8 +31,9 @@ enum class Reader { kTrino, kHive };
 // partitions, so it is checked for all that any reader has locked. Writers make neither call.
 class ReadGuard {
  public:
-  // Both must outlive the guard.
-  ReadGuard(Backend& backend, fs::FileSystem& fs) : backend_(backend), fs_(fs) {}
+  // The references must outlive the guard.
+  ReadGuard(Backend& backend, fs::FileSystem& fs, Clock& clock)
+      : backend_(backend), fs_(fs), clock_(clock) {}
 
   // Before `write_ids` is sent to a client. Errors: kOperationNotAllowed with the cause and the way
   // out; those of listing a directory.
@@ -70,14 +71,17 @@ class ReadGuard {
 
   Backend& backend_;
   fs::FileSystem& fs_;
+  Clock& clock_;
   // The first list that was sent while a transaction held a read lock. Used on the loop's thread.
   std::map<std::pair<TxnId, TableName>, std::shared_ptr<const WriteIdSnapshot>> sent_;
 
   // Listing thousands of partitions on S3 or HDFS can take longer than Trino waits for a call. So
-  // those that passed are remembered until the table's write ids change, for at most an hour.
+  // those that passed are remembered until the table's write ids change. A file may vanish
+  // meanwhile, so the time limit follows the cost of the listing.
   struct Passed {
     ValidIds write_ids;
     MonoTime since{};
+    MonoTime until{};
     std::set<std::string> partitions;
   };
   absl::Mutex mutex_;

@@ -82,7 +82,7 @@ ThriftServer::ThriftServer(Options options, Environment environment, Backend& ba
     : options_(std::move(options)),
       environment_(std::move(environment)),
       backend_(backend),
-      shared_(new SharedState{.read_guard = {backend, environment_.fs},
+      shared_(new SharedState{.read_guard = {backend, environment_.fs, environment_.clock},
                               .capable_clients = CapableClients(backend)}) {}
 
 ThriftServer::~ThriftServer() {

@@ -3,18 +3,22 @@
 import json
 import shutil
 import sqlite3
+import time
 from contextlib import closing
 
 from harness import wait_for
 from hive_types import ttypes as hive
 from layouts import LayoutTest
+from mock_s3 import MockS3
+from remote_harness import FaultTest
 from thrift.Thrift import TApplicationException
-from thrift_client import lock_request
+from thrift_client import EndpointTest, lock_request
+from warehouses import warehouse_on_mock_s3
 
 REPAIRED = [{"k": 1, "p": 1}, {"k": 1, "p": 2}, {"k": 2, "p": 2}]
 
 
-class Reads(LayoutTest):
+class ReadTest(EndpointTest):
     def setUp(self):
         self.client = self.connect()
 
@@ -25,6 +29,29 @@ class Reads(LayoutTest):
             return error.message
         return ""
 
+
+class ReadsOnS3(FaultTest, ReadTest):
+    @classmethod
+    def open_warehouse(cls):
+        cls.server = cls.enterClassContext(MockS3())
+        return warehouse_on_mock_s3(cls.server)
+
+    def test_a_file_that_vanishes_after_a_quick_check_is_noticed(self):
+        table = self.table_with(1, 2)
+        self.assertEqual(self.refusal(table), "")
+        del self.server.objects[f"warehouse/d.db/{table[2:]}/delta_0000001_0000001_0000/bucket_00000"]
+        wait_for(lambda: "is missing" in self.refusal(table), "another check")
+
+    def test_a_slow_check_is_not_repeated_at_once(self):
+        table = self.table_with(1)
+        listing = f"prefix=.*/{table[2:]}/delta_"
+        slow = self.server.inject(listing, lambda serve: time.sleep(1) or serve(), times=100)
+        self.assertEqual(self.refusal(table), "")
+        listings = slow.hits
+        self.assertEqual((self.refusal(table), slow.hits), ("", listings))
+
+
+class Reads(LayoutTest, ReadTest):
     def compactions(self, table):
         return json.loads(self.ctl("show", "compactions", table, "--json")).get("compactions", [])
 
