@@ -35,17 +35,19 @@ std::vector<int64_t> ReadNumbers(fs::FileSystem& fs, const std::string& path) {
   return numbers;
 }
 
-absl::StatusOr<FileSizes> ListFinished(fs::FileSystem& fs,
-                                       const std::string& build_dir,
-                                       const Action& poll) {
+absl::StatusOr<FinishedFiles> ListFinished(fs::FileSystem& fs,
+                                           const std::string& build_dir,
+                                           const Action& poll) {
   const std::string marks = Beside(build_dir, kFinishedDir);
   SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, marks));
-  FileSizes files;
+  FinishedFiles files;
   for (const fs::DirEntry& entry : entries) {
     SKEP_RETURN_IF_ERROR(poll());
     const absl::StatusOr<fs::FileInfo> info = fs.Stat(fs::JoinPath(build_dir, entry.name));
-    if (info.ok() && ReadNumbers(fs, fs::JoinPath(marks, entry.name)) == std::vector{info->size})
-      files[entry.name] = info->size;
+    const std::vector<int64_t> mark = ReadNumbers(fs, fs::JoinPath(marks, entry.name));
+    if (!info.ok() || mark.empty() || mark[0] != info->size) continue;
+    FinishedFile& file = files[entry.name] = {info->size, std::nullopt};
+    if (mark.size() > 1) file.checksum = static_cast<uint32_t>(mark[1]);
   }
   return files;
 }
@@ -61,13 +63,13 @@ absl::Status RemoveAllBut(fs::FileSystem& fs,
 }
 
 // After the rename, a stalled worker of the earlier attempt can no longer install its output.
-absl::StatusOr<FileSizes> TakeOverByRename(fs::FileSystem& fs,
-                                           const std::string& old_dir,
-                                           const std::string& build_dir,
-                                           const Action& poll) {
+absl::StatusOr<FinishedFiles> TakeOverByRename(fs::FileSystem& fs,
+                                               const std::string& old_dir,
+                                               const std::string& build_dir,
+                                               const Action& poll) {
   const std::string scratch = fs::ParentPath(build_dir);
   SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(fs::ParentPath(old_dir), scratch));
-  SKEP_ASSIGN_OR_RETURN(FileSizes files, ListFinished(fs, build_dir, poll));
+  SKEP_ASSIGN_OR_RETURN(FinishedFiles files, ListFinished(fs, build_dir, poll));
   const auto is_finished = [&](const std::string& name) { return files.contains(name); };
   SKEP_RETURN_IF_ERROR(RemoveAllBut(fs, Beside(build_dir, kFinishedDir), is_finished));
   SKEP_RETURN_IF_ERROR(RemoveAllBut(fs, build_dir, is_finished));
@@ -109,27 +111,30 @@ absl::Status WriteCheckpoint(fs::FileSystem& fs,
 
 absl::Status MarkFinished(fs::FileSystem& fs,
                           const std::string& build_dir,
-                          const std::string& name) {
+                          const std::string& name,
+                          std::optional<uint32_t> checksum) {
   const absl::StatusOr<fs::FileInfo> info = fs.Stat(fs::JoinPath(build_dir, name));
   if (!info.ok()) return fs::IgnoreNotFound(info.status());
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(build_dir));
   const std::string marks = Beside(build_dir, kFinishedDir);
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(marks));
-  return fs::WriteSmallFile(fs, fs::JoinPath(marks, name), fmt::format("{}\n", info->size));
+  const std::string mark =
+      checksum ? fmt::format("{} {}\n", info->size, *checksum) : fmt::format("{}\n", info->size);
+  return fs::WriteSmallFile(fs, fs::JoinPath(marks, name), mark);
 }
 
-absl::StatusOr<FileSizes> TakeOverFiles(fs::FileSystem& fs,
-                                        const std::string& build_dir,
-                                        const Checkpoint& earlier,
-                                        const Action& poll) {
+absl::StatusOr<FinishedFiles> TakeOverFiles(fs::FileSystem& fs,
+                                            const std::string& build_dir,
+                                            const Checkpoint& earlier,
+                                            const Action& poll) {
   const std::string old_scratch =
       Beside(fs::ParentPath(build_dir), acid::CompactorTempDirName(earlier.txn));
   const std::string old_dir = fs::JoinPath(old_scratch, fs::BaseName(build_dir));
   if (!fs::IsObjectStore(build_dir)) return TakeOverByRename(fs, old_dir, build_dir, poll);
 
-  SKEP_ASSIGN_OR_RETURN(FileSizes files, ListFinished(fs, old_dir, poll));
+  SKEP_ASSIGN_OR_RETURN(FinishedFiles files, ListFinished(fs, old_dir, poll));
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(build_dir));
-  const std::vector<std::pair<std::string, int64_t>> all(files.begin(), files.end());
+  const std::vector<std::pair<std::string, FinishedFile>> all(files.begin(), files.end());
   const TaskRunner runner{kObjectCopyThreads, poll};
   SKEP_RETURN_IF_ERROR(runner.Run(all.size(), [&](const Task& task) -> absl::Status {
     const std::string& name = all[task.index].first;
@@ -137,7 +142,7 @@ absl::StatusOr<FileSizes> TakeOverFiles(fs::FileSystem& fs,
         const auto copy,
         fs.PrepareCopy(fs::JoinPath(old_dir, name), fs::JoinPath(build_dir, name), task.poll));
     SKEP_RETURN_IF_ERROR(copy->Close());
-    return MarkFinished(fs, build_dir, name);
+    return MarkFinished(fs, build_dir, name, all[task.index].second.checksum);
   }));
   SKEP_RETURN_IF_ERROR(WriteCheckpoint(fs, build_dir, earlier));
   SKEP_RETURN_IF_ERROR(fs.RemoveTree(old_scratch));

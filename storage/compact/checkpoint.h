@@ -4,11 +4,13 @@
 // the finished files again:
 //
 //   checkpoint      one line: the compaction's id, its highest write id, and its fingerprint
-//   finished/NAME   the size of the output file NAME, written once that is durable
+//   finished/NAME   the size of the output file NAME and, if known, its checksum; written once
+//                   that file is durable
 //
 // Whatever cannot be read or does not fit is ignored, and so done again.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -16,7 +18,6 @@
 
 #include "storage/compact/tasks.h"
 #include "storage/fs/file_system.h"
-#include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 
 namespace skep::compact {
@@ -27,6 +28,12 @@ struct Checkpoint {
   WriteId highest_write_id;
   uint32_t fingerprint = 0;  // of all that decides what the output files hold
 };
+
+struct FinishedFile {
+  int64_t size = 0;
+  std::optional<uint32_t> checksum;
+};
+using FinishedFiles = std::map<std::string, FinishedFile>;  // by name
 
 // That of the latest attempt at `compaction` in a table or partition directory.
 std::optional<Checkpoint> FindCheckpoint(fs::FileSystem& fs,
@@ -40,12 +47,13 @@ absl::Status WriteCheckpoint(fs::FileSystem& fs,
 // Does nothing if there is no such file.
 absl::Status MarkFinished(fs::FileSystem& fs,
                           const std::string& build_dir,
-                          const std::string& name);
+                          const std::string& name,
+                          std::optional<uint32_t> checksum);
 // Creates `build_dir` and its parent with the checkpoint and the finished files of `earlier`, whose
 // transaction has ended. Returns those files.
-absl::StatusOr<FileSizes> TakeOverFiles(fs::FileSystem& fs,
-                                        const std::string& build_dir,
-                                        const Checkpoint& earlier,
-                                        const Action& poll);
+absl::StatusOr<FinishedFiles> TakeOverFiles(fs::FileSystem& fs,
+                                            const std::string& build_dir,
+                                            const Checkpoint& earlier,
+                                            const Action& poll);
 
 }  // namespace skep::compact

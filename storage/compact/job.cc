@@ -257,8 +257,9 @@ class Job {
       for (const StripeRef& copy : piece.copies) progress_.bytes.total -= copy.stripe->bytes;
       return true;
     });
-    for (const auto& [name, size] : finished_) {
-      totals_ += {.bytes_written = size, .files_written = 1};
+    for (const auto& [name, file] : finished_) {
+      totals_ += {.bytes_written = file.size, .files_written = 1};
+      if (file.checksum) checksums_[fs::JoinPath(insert_output(), name)] = *file.checksum;
     }
     Log(LogLevel::kInfo,
         "compaction.resumed",
@@ -268,8 +269,9 @@ class Job {
     return Report();
   }
 
-  absl::Status FinishFile(const std::string& name) {
-    if (keeps_checkpoint_) SKEP_RETURN_IF_ERROR(MarkFinished(fs_, BuildDir(insert_output()), name));
+  absl::Status FinishFile(const std::string& name, std::optional<uint32_t> checksum = {}) {
+    if (keeps_checkpoint_)
+      SKEP_RETURN_IF_ERROR(MarkFinished(fs_, BuildDir(insert_output()), name, checksum));
     Step(kStepBucketMerged);
     return absl::OkStatus();
   }
@@ -330,12 +332,13 @@ class Job {
       SKEP_RETURN_IF_ERROR(VerifyInputFiles(fs_, request_, manifest_, group, runner_.poll));
       SKEP_ASSIGN_OR_RETURN(const int64_t bytes,
                             WriteFileGroup(checksumming_, *format_, group, dir, runner_.poll));
+      std::optional<uint32_t> written;
       for (const auto& [name, checksum] : checksumming_.ChecksumsOf(dir, {{group.name, bytes}})) {
-        checksums_[fs::JoinPath(insert_output(), name)] = checksum;
+        written = checksums_[fs::JoinPath(insert_output(), name)] = checksum;
       }
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
-      SKEP_RETURN_IF_ERROR(FinishFile(group.name));
+      SKEP_RETURN_IF_ERROR(FinishFile(group.name, written));
     }
     return Report();
   }
@@ -483,7 +486,7 @@ class Job {
   CompactionProgress progress_;
   MergeTotals totals_;
   bool keeps_checkpoint_ = false;
-  FileSizes finished_;              // by earlier attempts
+  FinishedFiles finished_;          // by earlier attempts
   std::vector<std::string> names_;  // outputs that will be installed, in order
   FileChecksums checksums_;         // of their files
 };
