@@ -206,13 +206,11 @@ void Sweeper::Judge(bool in_service, const IdSet& unrecorded) {
   DateUnrecorded(unrecorded);
 }
 
-// A directory that is about to be recorded or removed on the strength of its write id must not be
-// older than that id.
+// A directory that only its write id vouches for must not be older than that id.
 void Sweeper::DateUnrecorded(const IdSet& unrecorded) {
   const WriteIdTimes& times = visits_[current_.target.id].issued;
   if (times.empty() || options_.watermarks == nullptr) return Audit();
-  const TableSurvey suspects =
-      UnrecordedDirectories(*current_.survey, current_.facts.write_ids, unrecorded);
+  const TableSurvey suspects = UnrecordedDirectories(*current_.survey, current_.facts, unrecorded);
   if (suspects.empty()) return Audit();
   state::TableView view = current_.facts;
   const Timestamp now = options_.watermarks->ReadStorageClock(view.table).value_or(clock_.Now());

@@ -159,13 +159,14 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
 }
 
 TableSurvey UnrecordedDirectories(const TableSurvey& survey,
-                                  const WriteIdSnapshot& write_ids,
+                                  const TableFacts& facts,
                                   const IdSet& unrecorded) {
   TableSurvey chosen;
   for (const auto& [partition, found] : survey) {
+    const bool is_known = std::ranges::binary_search(facts.partitions, partition);
     for (const acid::AcidDir& dir : found.listing.dirs) {
       const int64_t id = dir.name.max_write_id;
-      if (!write_ids.ids.IsValid(id) || unrecorded.Contains(id))
+      if (!is_known || !facts.write_ids.ids.IsValid(id) || unrecorded.Contains(id))
         chosen[partition].listing.dirs.push_back(dir);
     }
   }

@@ -52,9 +52,10 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
-// Those whose last write id is open, aborted, or one of the committed `unrecorded` ones.
+// Those outside the table's partitions, and those whose last write id is open, aborted, or one of
+// the committed `unrecorded` ones.
 TableSurvey UnrecordedDirectories(const TableSurvey& survey,
-                                  const WriteIdSnapshot& write_ids,
+                                  const TableFacts& facts,
                                   const IdSet& unrecorded);
 
 // Finds what was ahead of the store until the same write id was issued early. Such a directory is

@@ -299,8 +299,10 @@ TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionIsNotTakenForALaterWr
     sweeper.Start();
     pass(std::chrono::minutes(10));
     const unsigned commits = random() % 4;
-    const WriteId id(world_.Table("p").next_write_id.value() + commits);
-    const std::string foreign = seed % 4 == 0 ? "" : WriteDelta("k=2", id);
+    // Outside the table's partitions, it gets the id of a write that lists its files.
+    const bool is_outside = seed % 4 == 1;
+    const WriteId id(world_.Table("p").next_write_id.value() + (is_outside ? 0 : commits));
+    const std::string foreign = seed % 4 == 0 ? "" : WriteDelta(is_outside ? "k=9" : "k=2", id);
     pass(std::chrono::minutes(80));
     for (unsigned i = 0; i < commits; ++i) {
       // Without a list of files, the commit would have the table listed.
