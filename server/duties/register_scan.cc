@@ -220,23 +220,24 @@ class Scan {
     std::vector<std::string> directories;
     const IdSet aborted = FindKnownAborts(directories);
     if (aborted.empty() && unfinished.empty()) return absl::OkStatus();
-    std::string places;
-    if (!directories.empty()) {
-      places = fmt::format(
-          ". If another system has committed under the same ids, keep its directories, which are "
-          "older than the time that TABLE_AHEAD_OF_STORE gave. Move out the rest, repeat this "
-          "command until it lists only those, and use the second list. These ids have {}",
-          ListFirst(directories, 10));
-    }
+    const std::string_view why =
+        aborted.empty()
+            ? "its writer did not finish; register it"
+            : "was aborted in the table that was there. If another system has committed under the "
+              "same ids, keep its directories, which are older than the time that "
+              "TABLE_AHEAD_OF_STORE gave. Move out the rest, repeat this command until it lists "
+              "only those, and use the second list below. Otherwise register the table";
+    const std::string places =
+        directories.empty() ? "" : ". These ids have " + ListFirst(directories, 10);
     const auto list = [&](const IdSet& ids) {
       return FormatWriteIdList({.table = request_.name, .ids = {high, {}, ids}});
     };
     return MakeError(
         ErrorReason::kInvalidRequest,
-        fmt::format("{} has files of write id {}, which {}; register it with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit{}",
+        fmt::format("{} has files of write id {}, which {} with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit{}",
                     Printable(request_.location),
                     (aborted.empty() ? unfinished : aborted).intervals().front().first,
-                    aborted.empty() ? "its writer did not finish" : "was aborted in the table that was there",
+                    why,
                     list(aborted.With(unfinished)), list({}), places),
         {{"field", "valid_write_ids"}, {"path", request_.location}});
   }

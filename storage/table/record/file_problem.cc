@@ -20,8 +20,8 @@ std::string WayOut(const FileProblem& problem, const std::string& object) {
   const std::string accept = fmt::format("with `skepctl accept-files {}`", object);
   if (!problem.replaceable_output.empty()) {
     return fmt::format(
-        "Nothing is lost, because the inputs of its compaction are in place. Move {} out of the "
-        "table, and they are read instead",
+        "Nothing is lost unless the inputs of its compaction, which are in place, are damaged too. "
+        "Move {} out of the table, and they are read instead",
         JoinText(problem.replaceable_output, " and "));
   }
   if (!problem.hides.empty() && !problem.may_misdirect_deletes) {

@@ -15,6 +15,7 @@
 #include "storage/fs/storage_fault.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
+#include "storage/model/stream_positions.h"
 #include "storage/table/for_each.h"
 #include "storage/table/record/recorded_files.h"
 
@@ -48,6 +49,18 @@ absl::StatusOr<bool> WasWrittenBefore(fs::FileSystem& fs,
     if (info.ok() && info->modified < time) return true;
   }
   return false;
+}
+
+// SHOW CREATE TABLE leaves their positions out.
+std::string AdviceOnStreams(const TableRow& table) {
+  const auto is_position = [](const auto& one) {
+    return one.first.starts_with(kStreamPositionPrefix);
+  };
+  if (std::ranges::none_of(table.properties, is_position)) return "";
+  return fmt::format(
+      ". Its streams would then repeat their rows, so first note the `{}` properties in `skepctl "
+      "describe`, and set them again",
+      kStreamPositionPrefix);
 }
 
 }  // namespace
@@ -105,12 +118,13 @@ absl::Status ForeignWriteCheck::AheadOfStore(const std::string& name, std::strin
                   "there is a newer store, start skepd on that. If the directory does not belong "
                   "to the table, move it out and wait for the next check. Otherwise save the "
                   "output of SHOW CREATE TABLE to FILE, run `skepctl drop table {0}` (the files "
-                  "stay), and run `skepctl register table {0} {3} --ddl FILE`",
+                  "stay), and run `skepctl register table {0} {3} --ddl FILE`{5}",
                   table_.name.ToString(),
                   Printable(PathOf(name)),
                   why,
                   Printable(location),
-                  AdviceOnReusedIds()),
+                  AdviceOnReusedIds(),
+                  AdviceOnStreams(table_)),
       {{"table", table_.name.ToString()}, {"path", PathOf(name)}});
 }
 
