@@ -100,7 +100,12 @@ absl::StatusOr<Replacement> FollowProofs(fs::FileSystem& fs,
       round.push_back(std::move(path.removal));
     }
     for (const Witness& witness : witnesses) {
-      if (live && witness.vouches) result.outputs.push_back(witness.dir->name.name);
+      // A minor compaction's two outputs have the same manifest, so only the first has vouched.
+      const auto vouches_alike = [&](const Witness& other) {
+        return other.vouches && other.manifest == witness.manifest;
+      };
+      if (live && std::ranges::any_of(witnesses, vouches_alike))
+        result.outputs.push_back(witness.dir->name.name);
     }
     if (!round.empty()) result.rounds.insert(result.rounds.begin(), std::move(round));
   }

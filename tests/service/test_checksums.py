@@ -250,6 +250,24 @@ class WithoutScrubTest(ChecksumCase):
                 self.assertEqual(self.total(table), total + 1)
                 self.wait_for_alert(0)
 
+    def test_the_cleaner_verifies_both_outputs_of_a_minor_compaction(self):
+        for kind in "delta", "delete_delta":
+            with self.subTest(kind):
+                table = f"t_{kind}"
+                file, total = self.fill(table)
+                self.sql(f"INSERT INTO {table} VALUES (-1); DELETE FROM {table} WHERE k = -1")
+                reader = self.start()
+                self.send(reader, f"BEGIN; SELECT count(*) FROM {table}")
+                self.ctl("compact", self.name(table), "--type", "minor", "--wait")
+                flip(self.one(table, f"{kind}_*_v*/bucket_*"))
+                self.send(reader, "COMMIT")
+                self.wait_for_alert(1)
+                self.assertTrue(file.exists())
+                for output in file.parents[1].glob("*_v*"):
+                    shutil.rmtree(output)
+                self.assertEqual(self.total(table), total)
+                self.wait_for_alert(0)
+
     def test_the_loss_of_a_file_that_contradicts_itself_can_be_accepted_but_not_the_file(self):
         file, _ = self.fill("a")
         self.sql("INSERT INTO a VALUES (1)")
