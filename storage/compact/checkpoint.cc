@@ -9,7 +9,9 @@
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 
 namespace skep::compact {
 namespace {
@@ -43,11 +45,18 @@ absl::StatusOr<FinishedFiles> ListFinished(fs::FileSystem& fs,
   FinishedFiles files;
   for (const fs::DirEntry& entry : entries) {
     SKEP_RETURN_IF_ERROR(poll());
-    const absl::StatusOr<fs::FileInfo> info = fs.Stat(fs::JoinPath(build_dir, entry.name));
+    const std::string path = fs::JoinPath(build_dir, entry.name);
+    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
     const std::vector<int64_t> mark = ReadNumbers(fs, fs::JoinPath(marks, entry.name));
     if (!info.ok() || mark.empty() || mark[0] != info->size) continue;
-    FinishedFile& file = files[entry.name] = {info->size, std::nullopt};
-    if (mark.size() > 1) file.checksum = static_cast<uint32_t>(mark[1]);
+    FinishedFile file{info->size, std::nullopt};
+    if (mark.size() > 1) {
+      file.checksum = static_cast<uint32_t>(mark[1]);
+      const absl::Status intact = fs::VerifyChecksum(fs, path, {file.size, *file.checksum}, poll);
+      if (ReasonOf(intact) == ErrorReason::kCorruptFile) continue;
+      SKEP_RETURN_IF_ERROR(intact);
+    }
+    files[entry.name] = file;
   }
   return files;
 }

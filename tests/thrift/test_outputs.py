@@ -173,7 +173,7 @@ class SeveralFilesOnS3(FaultTest, EndpointTest):
             released.set()
         self.await_success(table)
 
-    def test_damage_to_a_finished_file_is_found_before_the_inputs_are_cleaned(self):
+    def test_a_finished_file_that_is_damaged_is_written_again(self):
         table = self.queue(*KINDS["text"])
         arrived, _ = self.stall(f"PUT .*/{table[2:]}/.skep-tmp.*/base_.*/.*00002")
         worker = self.start_worker()
@@ -184,11 +184,7 @@ class SeveralFilesOnS3(FaultTest, EndpointTest):
             rows, written = self.server.objects[key]
             self.server.objects[key] = rows.replace(b"1", b"7"), written
         with self.start_worker():
-            wait_for(lambda: "has damaged or replaced contents" in self.ctl("show", "compactions", table, "--json"), "the cleaner")
-        self.fails("Nothing is lost", "read", table)
-        with self.server.lock:
-            self.server.objects = {key: value for key, value in self.server.objects.items() if f"/{table[2:]}/base_" not in key}
-        self.assertEqual(self.keys(table), list(range(40)))
+            self.await_success(table)
 
     def test_the_finished_files_outlast_a_kill_and_a_restart(self):
         for kind in "acid", "parquet":
