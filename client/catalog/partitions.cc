@@ -153,8 +153,8 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
   return MakeError(
       ErrorReason::kAlreadyExists,
       Printable(PartitionDirectory(table.location, name)) +
-          " holds files; move them out of the table and add them with `skepctl load`, or, if they "
-          "are in bases and deltas, register them as another table and insert its rows",
+          " holds files; move them out of the table. Then add them with `skepctl load`, or, if "
+          "they are in bases and deltas, register them as another table and insert its rows",
       {{"name", name}});
 }
 

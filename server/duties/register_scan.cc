@@ -223,10 +223,10 @@ class Scan {
     const std::string_view why =
         aborted.empty()
             ? "its writer did not finish; register it"
-            : "was aborted in the table that was there. If another system has committed under the "
-              "same ids, keep its directories, which are older than the time that "
-              "TABLE_AHEAD_OF_STORE gave. Move out the rest, repeat this command until it lists "
-              "only those, and use the second list below. Otherwise register the table";
+            : "was aborted in the table that was there. If TABLE_AHEAD_OF_STORE gave a first write "
+              "id and a time, the older directories from that id on are another system's. Move out "
+              "the rest, repeat this command until it lists only those, and use the second list "
+              "below. Otherwise register the table";
     const std::string places =
         directories.empty() ? "" : ". These ids have " + ListFirst(directories, 10);
     const auto list = [&](const IdSet& ids) {

@@ -43,7 +43,8 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
   worker->footer(
       "The warehouse must be mounted at the same path as on the server. Of the settings (skepd "
       "--help),\n"
-      "--compactor.workers, --compactor.threads, --compactor.pool and --log.* apply.\n"
+      "--compactor.workers, --compactor.threads, --compactor.pool, --compactor.resume-size and\n"
+      "--log.* apply.\n"
       "Credentials for --server: SKEP_TLS_CA, SKEP_TLS_CERT, SKEP_TLS_KEY and SKEP_TOKEN_FILE.");
   MetastoreOptions metastore;
   CLI::Option* metastore_uris = AddMetastoreFlags(*worker, metastore);
