@@ -157,6 +157,15 @@ absl::Status ReadGuard::CheckGranted(LockId lock) {
   return absl::OkStatus();
 }
 
+void ReadGuard::NotePassed(const Scan& scan, const std::string& partition, MonoTime began) {
+  const MonoTime now = clock_.MonoNow();
+  const absl::MutexLock lock(&mutex_);
+  Passed& passed = passed_[scan.now.table.id];
+  if (passed.write_ids != scan.write_ids.ids) return;
+  passed.partitions.insert(partition);
+  passed.until = std::max(passed.until, now + kHoldFactor * (now - began));
+}
+
 absl::Status ReadGuard::Check(Scan scan) {
   const TableRow& table = scan.now.table;
   const ValidIds& ids = scan.write_ids.ids;
@@ -191,13 +200,7 @@ absl::Status ReadGuard::Check(Scan scan) {
                                                     listing,
                                                     scan.write_ids,
                                                     visibility));
-    if (!remembers || found[task.index]) return absl::OkStatus();
-    const MonoTime now = clock_.MonoNow();
-    const absl::MutexLock lock(&mutex_);
-    if (Passed& passed = passed_[table.id]; passed.write_ids == ids) {
-      passed.partitions.insert(partition);
-      passed.until = std::max(passed.until, now + kHoldFactor * (now - began));
-    }
+    if (remembers && !found[task.index]) NotePassed(scan, partition, began);
     return absl::OkStatus();
   }));
 

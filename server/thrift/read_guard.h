@@ -56,6 +56,7 @@ class ReadGuard {
                               const std::set<std::string>& partitions,
                               Scan& scan);
   absl::Status Check(Scan scan);
+  void NotePassed(const Scan& scan, const std::string& partition, MonoTime began);
   // Also queues the compaction, if it can run now.
   absl::Status Refuse(const TableRow& table,
                       const std::string& partition,

@@ -336,13 +336,19 @@ void AddKnownDamage(fs::FileSystem& fs,
   }
 }
 
-// A missing directory has an empty listing.
-absl::StatusOr<bool> ListIfPresent(fs::FileSystem& fs,
-                                   const std::string& dir,
-                                   acid::Listing& listing) {
-  absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, dir);
+// Sets `listing` and `foreign` of the audit. Returns false if the directory is missing.
+absl::StatusOr<bool> ListAndCheckIds(fs::FileSystem& fs,
+                                     const state::TableView& view,
+                                     const FileRecord& record,
+                                     PartitionAudit& audit) {
+  absl::StatusOr<acid::Listing> listed =
+      table::ListDirectory(fs, PartitionDirectory(view.table.location, record.partition));
   if (absl::IsNotFound(listed.status())) return false;
-  SKEP_ASSIGN_OR_RETURN(listing, std::move(listed));
+  SKEP_ASSIGN_OR_RETURN(audit.listing, std::move(listed));
+  audit.foreign =
+      table::ForeignWriteCheck(fs, view.table, view.write_ids, record).Run(audit.listing);
+  if (ReasonOf(audit.foreign) != ErrorReason::kTableAheadOfStore)
+    SKEP_RETURN_IF_ERROR(audit.foreign);
   return true;
 }
 
@@ -370,10 +376,7 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   // A worker that stalled and lost its claim could still rename an output with a Hive 3 name.
   if (mode == AuditMode::kAccept)
     audit.output_may_appear = !RemoveAbandonedWork(fs, dir, view.txns);
-  SKEP_ASSIGN_OR_RETURN(const bool is_present, ListIfPresent(fs, dir, audit.listing));
-  audit.foreign = table::ForeignWriteCheck(fs, table, view.write_ids, record).Run(audit.listing);
-  if (ReasonOf(audit.foreign) != ErrorReason::kTableAheadOfStore)
-    SKEP_RETURN_IF_ERROR(audit.foreign);
+  SKEP_ASSIGN_OR_RETURN(const bool is_present, ListAndCheckIds(fs, view, record, audit));
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(audit.listing, view.write_ids, visibility));
   SKEP_ASSIGN_OR_RETURN(FileSizes found,

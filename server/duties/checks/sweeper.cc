@@ -212,7 +212,7 @@ void Sweeper::DateUnrecorded(const IdSet& unrecorded) {
   if (times.empty() || options_.watermarks == nullptr) return Audit();
   const TableSurvey suspects = UnrecordedDirectories(*current_.survey, current_.facts, unrecorded);
   if (suspects.empty()) return Audit();
-  state::TableView view = current_.facts;
+  TableFacts view = current_.facts;
   const Timestamp now = options_.watermarks->ReadStorageClock(view.table).value_or(clock_.Now());
   view.issued.early = times.Periods(now, clock_.MonoNow());
   const absl::Status found = CheckEarlyWriteIds(fs_, suspects, view);
