@@ -109,6 +109,8 @@ struct State::Impl {
     TxnId highest_txn;
   };
   std::map<TableId, Suspension> suspended;
+  // Listed whole, or given a period of early write ids, since the storage's clocks were last read.
+  std::set<TableId> dated;
   std::map<std::string, absl::Status> root_problems;  // of those that are not recognized
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   std::set<std::pair<TableId, std::string>> leftovers;  // dropped partitions with unknown files

@@ -60,6 +60,8 @@ inline constexpr StoredKey<int64_t> kCapableClientKey{"skep.client:"};
 // By "TABLE.TIME": the first write id that a table with unchecked directories issues after that
 // time in milliseconds, which is from the storage's clock.
 inline constexpr StoredKey<int64_t> kEarlyWriteIdKey{"skep.early."};
+// By root: a time that its storage's clock has passed. The empty name is for all other places.
+inline constexpr StoredKey<Timestamp> kStorageTimeKey{"skep.storage_time:"};
 
 // A number that cannot be read counts as 0.
 std::string EncodeStored(Present value);

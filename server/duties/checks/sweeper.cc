@@ -97,17 +97,32 @@ void Sweeper::Pass() {
         if (since) news.used = state.files().UsedSince(*since);
         return news;
       },
-      [this, asked_at = clock_.MonoNow()](absl::StatusOr<News> news) {
+      [this](absl::StatusOr<News> news) {
         if (!news.ok()) return Finish(news.status());
         seen_ = news->seen;
-        ChooseVisits(news->targets, std::move(news->used), asked_at);
-        VisitNext();
+        ChooseVisits(news->targets, std::move(news->used));
+        ReadStorageClocks();
       });
 }
 
+// Another system's write in a quiet partition is then recognized by its age, within an hour.
+void Sweeper::ReadStorageClocks() {
+  const MonoTime now = clock_.MonoNow();
+  if (options_.watermarks == nullptr || visits_.empty() ||
+      now < clocks_read_ + std::chrono::hours(1))
+    return VisitNext();
+  clocks_read_ = now;
+  AskStatus(
+      [times = options_.watermarks->ReadStorageClocks()](
+          state::State& state, state::Now, state::Unit& unit) {
+        state.files().SetStorageTimes(times, unit);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status&) { VisitNext(); });  // a full store must not stop the cleaning
+}
+
 void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
-                           std::map<TableId, std::set<std::string>> used,
-                           MonoTime read_at) {
+                           std::map<TableId, std::set<std::string>> used) {
   const SweepPeriods periods{options_.trash_retention,
                              options_.aborted_retention,
                              options_.quiet_interval,
@@ -117,9 +132,6 @@ void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
     Visit& visit = visits_[target.id] = std::move(before[target.id]);
     visit.used.merge(used[target.id]);
     if (target.partition_levels > 0) visit.used.erase("");
-    if (visit.verified_all && read_at >= visit.listed_all + std::chrono::hours(1) &&
-        !target.next_write_id.is_none())
-      visit.issued.Observe(target.next_write_id, read_at);
     const auto scope = visit.DueScope(target, periods, clock_.MonoNow(), fs_);
     if (scope != SweepSchedule::Scope::kNothing)
       due_.emplace(target.suspended_at ? due_.begin() : due_.end(), target, scope);
@@ -158,40 +170,42 @@ void Sweeper::VisitNext() {
   const state::SweepTarget& target = current_.target;
   Visit& visit = visits_[target.id];
   visit.began = clock_.MonoNow();
-  current_.survey = Survey(visit);
+  absl::StatusOr<TableSurvey> survey = Survey(visit);
   // Waiting for a server that is down is no load to make up for.
-  const int pause =
-      fs::FaultOf(current_.survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
+  const int pause = fs::FaultOf(survey.status()) == fs::StorageFault::kUnreachable ? 2 : 20;
   visit.not_before = visit.began + pause * (clock_.MonoNow() - visit.began);
   if (stopping()) return Finish(absl::OkStatus());
   // The table may have been checked on demand, and used, since the pass began.
   struct Facts {
     TableFacts table;
     bool in_service;
-    IdSet unrecorded;
+    std::vector<FileRecord> to_date;
+    absl::StatusOr<TableSurvey> survey;
   };
   Ask<Facts>(
-      [name = target.name](state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
+      [name = target.name, survey = std::move(survey)](
+          state::State& state, state::Now, state::Unit&) mutable -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
-        SKEP_ASSIGN_OR_RETURN(FileRecord record, state.files().RecordOf(facts.table.id, ""));
         const bool in_service = state.files().CheckNotSuspended(facts.table.id).ok();
-        return Facts{std::move(facts), in_service, std::move(record.unrecorded)};
+        std::vector<FileRecord> to_date = RecordsToDate(state, facts, survey);
+        return Facts{std::move(facts), in_service, std::move(to_date), std::move(survey)};
       },
       [this](absl::StatusOr<Facts> facts) {
         if (WasNotTaken(facts.status())) return Finish(facts.status());
         if (!facts.ok() || facts->table.table.id != current_.target.id) return VisitNext();
         current_.facts = std::move(facts->table);
-        Judge(facts->in_service, facts->unrecorded);
+        current_.survey = std::move(facts->survey);
+        Judge(facts->in_service, facts->to_date);
       });
 }
 
-void Sweeper::Judge(bool in_service, const IdSet& unrecorded) {
+void Sweeper::Judge(bool in_service, const std::vector<FileRecord>& to_date) {
   auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
-  suspension = JudgeSurvey(fs_, target, survey, facts);
+  suspension = JudgeSurvey(fs_, target, survey, facts, to_date);
   // A partial survey is enough to suspend the table, but not to clean it.
   const bool is_partial = survey.ok() && !refusals.first.ok();
   if (is_partial) survey = refusals.first;
@@ -203,35 +217,7 @@ void Sweeper::Judge(bool in_service, const IdSet& unrecorded) {
   resumed_ |= was_suspended && suspension.ok();
   if (is_partial && suspension.ok()) return AdmitUnlisted();
   if (!survey.ok() || !suspension.ok()) return Conclude();
-  DateUnrecorded(unrecorded);
-}
-
-// A directory that only its write id vouches for must not be older than that id.
-void Sweeper::DateUnrecorded(const IdSet& unrecorded) {
-  const WriteIdTimes& times = visits_[current_.target.id].issued;
-  if (times.empty() || options_.watermarks == nullptr) return Audit();
-  const TableSurvey suspects = UnrecordedDirectories(*current_.survey, current_.facts, unrecorded);
-  if (suspects.empty()) return Audit();
-  TableFacts view = current_.facts;
-  const Timestamp now = options_.watermarks->ReadStorageClock(view.table).value_or(clock_.Now());
-  view.issued.early = times.Periods(now, clock_.MonoNow());
-  const absl::Status found = CheckEarlyWriteIds(fs_, suspects, view);
-  if (found.ok()) return Audit();
-  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) {
-    current_.survey = found;
-    return Conclude();
-  }
-  current_.suspension = found;
-  // The check after a restart must come to the same result.
-  AskStatus(
-      [table = view.table.id, periods = view.issued.early](
-          state::State& state, state::Now, state::Unit& unit) {
-        if (state.catalog().FindTable(table) == nullptr) return absl::OkStatus();
-        for (const auto& [first, since] : periods)
-          state.files().NoteEarlyWriteId(table, WriteId(first), since, unit);
-        return absl::OkStatus();
-      },
-      [this](const absl::Status&) { Conclude(); });
+  Audit();
 }
 
 void Sweeper::AdmitUnlisted() {
@@ -251,7 +237,6 @@ void Sweeper::AdmitUnlisted() {
 void Sweeper::Audit() {
   const TableId table = current_.target.id;
   Visit& visit = visits_[table];
-  if (current_.lists_all) visit.issued = {};
   const bool all =
       current_.lists_all &&
       (!visit.verified_all || visit.began >= *visit.verified_all + options_.quiet_interval);
@@ -268,8 +253,7 @@ void Sweeper::Audit() {
   Ask<std::vector<std::string>>(
       [table, lists_all = current_.lists_all](state::State& state, state::Now, state::Unit& unit) {
         if (lists_all) {
-          state.files().SuspendTable(table, absl::OkStatus());
-          state.files().ForgetEarlyWriteIds(table, unit);
+          state.files().NoteListed(table, unit);
           state.files().BeginRecording(table, unit);
         }
         return state.files().StoredPartitions(table);

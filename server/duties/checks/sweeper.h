@@ -13,7 +13,6 @@
 #include "server/duties/checks/sweep_schedule.h"
 #include "server/duties/checks/table_survey.h"
 #include "server/duties/checks/watermarks.h"
-#include "server/duties/checks/write_id_times.h"
 #include "server/duties/duty.h"
 #include "server/state/history/history.h"
 #include "storage/compact/clean.h"
@@ -49,7 +48,6 @@ class Sweeper final : public Duty {
     bool free_of_aborted_outputs = false;
     std::optional<MonoTime> compacted;  // for skep.erase.within
     std::vector<std::string> unlisted;  // the refused directories, if all others have passed
-    WriteIdTimes issued;                // once the whole table has not been listed for an hour
   };
 
   // The visit under way.
@@ -66,13 +64,12 @@ class Sweeper final : public Duty {
 
   void Pass() override;
   void ChooseVisits(const std::vector<state::SweepTarget>& targets,
-                    std::map<TableId, std::set<std::string>> used,
-                    MonoTime read_at);
+                    std::map<TableId, std::set<std::string>> used);
+  void ReadStorageClocks();
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
-  void Judge(bool in_service, const IdSet& unrecorded);
+  void Judge(bool in_service, const std::vector<FileRecord>& to_date);
   void AdmitUnlisted();
-  void DateUnrecorded(const IdSet& unrecorded);
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();
@@ -93,6 +90,7 @@ class Sweeper final : public Duty {
   const Options options_;
 
   std::map<TableId, Visit> visits_;
+  MonoTime clocks_read_ = clock_.MonoNow();
   std::optional<CommitSeq> seen_;           // the visits know of all use up to this
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<std::pair<state::SweepTarget, SweepSchedule::Scope>> due_;  // in the running pass

@@ -236,13 +236,16 @@ void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> surve
   InLoop(target.id,
          [this, target, survey = std::move(survey), then = std::move(then)](
              state::State& state) mutable {
+           state::TableView view = state.catalog().View(target.id).value();
+           std::vector<FileRecord> to_date = RecordsToDate(state, view, survey);
            executor_.Post([this,
                            target,
                            survey = std::move(survey),
                            then = std::move(then),
-                           view = state.catalog().View(target.id).value()]() mutable {
+                           view = std::move(view),
+                           to_date = std::move(to_date)]() mutable {
              InLoop(target.id,
-                    [verdict = JudgeSurvey(fs_, target, survey, view),
+                    [verdict = JudgeSurvey(fs_, target, survey, view, to_date),
                      then = std::move(then)](state::State& now) mutable { then(now, verdict); });
            });
          });

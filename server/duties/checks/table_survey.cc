@@ -158,32 +158,19 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
-TableSurvey UnrecordedDirectories(const TableSurvey& survey,
-                                  const TableFacts& facts,
-                                  const IdSet& unrecorded) {
-  TableSurvey chosen;
-  for (const auto& [partition, found] : survey) {
-    const bool is_known = std::ranges::binary_search(facts.partitions, partition);
-    for (const acid::AcidDir& dir : found.listing.dirs) {
-      const int64_t id = dir.name.max_write_id;
-      if (!is_known || !facts.write_ids.ids.IsValid(id) || unrecorded.Contains(id))
-        chosen[partition].listing.dirs.push_back(dir);
-    }
+std::vector<FileRecord> RecordsToDate(const state::State& state,
+                                      const state::TableView& view,
+                                      const absl::StatusOr<TableSurvey>& survey) {
+  std::vector<FileRecord> records;
+  if (!survey.ok() || view.issued.early.empty()) return records;
+  const auto is_early = [first = view.issued.early.begin()->first](const acid::AcidDir& dir) {
+    return dir.name.max_write_id >= first;
+  };
+  for (const auto& [partition, found] : *survey) {
+    if (std::ranges::any_of(found.listing.dirs, is_early))
+      records.push_back(state.files().RecordOf(view.table.id, partition).value());
   }
-  return chosen;
-}
-
-absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
-                                const TableSurvey& survey,
-                                const state::TableView& view) {
-  if (view.issued.early.empty()) return absl::OkStatus();
-  std::vector<const TableSurvey::value_type*> partitions;
-  for (const auto& entry : survey) partitions.push_back(&entry);
-  return table::ForEachRequest(view.table.location, partitions.size(), [&](size_t i) {
-    const FileRecord record{.partition = partitions[i]->first, .issued = view.issued};
-    return table::ForeignWriteCheck(fs, view.table, view.write_ids, record)
-        .CheckEarlyIds(partitions[i]->second.listing);
-  });
+  return records;
 }
 
 absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found) {
@@ -200,13 +187,17 @@ absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Stat
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view) {
+                         const state::TableView& view,
+                         const std::vector<FileRecord>& to_date) {
   absl::Status error = survey.status();
   if (survey.ok()) {
     SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
     const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
     SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view, highest_txn));
-    error = CheckEarlyWriteIds(fs, *survey, view);
+    error = table::ForEachRequest(view.table.location, to_date.size(), [&](size_t i) {
+      return table::ForeignWriteCheck(fs, view.table, view.write_ids, to_date[i])
+          .CheckEarlyIds(survey->at(to_date[i].partition).listing);
+    });
     if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
   } else if (!target.suspended_at) {
     return absl::OkStatus();  // a table that has passed once stays in service

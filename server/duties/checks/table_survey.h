@@ -52,27 +52,22 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
-// Those outside the table's partitions, and those whose last write id is open, aborted, or one of
-// the committed `unrecorded` ones.
-TableSurvey UnrecordedDirectories(const TableSurvey& survey,
-                                  const TableFacts& facts,
-                                  const IdSet& unrecorded);
 
-// Finds what was ahead of the store until the same write id was issued early. Such a directory is
-// older than the period in which the id was issued. Errors: kTableAheadOfStore; those of reading.
-absl::Status CheckEarlyWriteIds(fs::FileSystem& fs,
-                                const TableSurvey& survey,
-                                const state::TableView& view);
+// Those of the partitions that have a directory with an early write id.
+std::vector<FileRecord> RecordsToDate(const state::State& state,
+                                      const state::TableView& view,
+                                      const absl::StatusOr<TableSurvey>& survey);
 
 // Confirms the result of a table::ForeignWriteCheck inside a command. Returns OK if it no longer
 // holds, and otherwise `found`.
 absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found);
 
 // Why the table must be suspended, or OK. An error with a CheckProgress only keeps a table that is
-// in service from being cleaned. `view` must be newer than `survey`.
+// in service from being cleaned. `view` must be newer than `survey`, and as old as `to_date`.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view);
+                         const state::TableView& view,
+                         const std::vector<FileRecord>& to_date);
 
 }  // namespace skep::duties

@@ -51,15 +51,21 @@ absl::Status ReplaceWatermark(fs::FileSystem& fs,
 
 }  // namespace
 
-std::string Watermarks::PathOf(const TableRow& table) const {
+std::string Watermarks::RootOf(const TableRow& table) const {
   for (const std::string& root : options_.roots) {
-    if (fs::IsInside(root, table.location))
-      return fs::JoinPath(
-          root,
-          fmt::format(
-              "{}/tables/{:016x}-{}", fs::kRootMarkerDir, options_.store_id, table.id.value()));
+    if (fs::IsInside(root, table.location)) return root;
   }
   return "";
+}
+
+std::string Watermarks::PathOf(const TableRow& table) const {
+  return PathIn(RootOf(table), "-" + table.id.ToString());
+}
+
+std::string Watermarks::PathIn(const std::string& root, std::string_view suffix) const {
+  if (root.empty()) return "";
+  return fs::JoinPath(
+      root, fmt::format("{}/tables/{:016x}{}", fs::kRootMarkerDir, options_.store_id, suffix));
 }
 
 void Watermarks::Note(const state::State& state, const std::vector<state::Event>& events) {
@@ -137,20 +143,28 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
 }
 
-std::optional<Timestamp> Watermarks::ReadStorageClock(const TableRow& table) {
+std::optional<Timestamp> Watermarks::ReadStorageClock(const std::string& root) {
   // Some storage, such as S3, keeps whole seconds.
   clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
-  const std::string path = PathOf(table);
-  const std::string probe = fmt::format("{}.clock{}", path, clock_reads_++);
-  if (path.empty() || !ReplaceWatermark(fs_, probe, "\n").ok()) return std::nullopt;
+  const std::string probe = PathIn(root, fmt::format(".clock{}", clock_reads_++));
+  if (probe.empty() || !ReplaceWatermark(fs_, probe, "\n").ok()) return std::nullopt;
   const absl::StatusOr<fs::FileInfo> written = fs_.Stat(probe);
   Put(probe, "");
   return written.ok() ? std::optional(written->modified) : std::nullopt;
 }
 
+std::map<std::string, Timestamp> Watermarks::ReadStorageClocks() {
+  // The machines that set the times of files need not agree exactly.
+  constexpr std::chrono::minutes kClockSkew{5};
+  std::map<std::string, Timestamp> times = {{"", clock_.Now() - kClockSkew}};
+  for (const std::string& root : options_.roots)
+    times[root] = ReadStorageClock(root).value_or(clock_.Now()) - kClockSkew;
+  return times;
+}
+
 std::optional<Timestamp> Watermarks::Admit(const TableRow& table, TxnId highest_txn) {
   if (options_.is_restored || !Agrees(table, highest_txn)) return std::nullopt;
-  return ReadStorageClock(table);
+  return ReadStorageClock(RootOf(table));
 }
 
 std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlisted(const TableRow& table) {
@@ -158,7 +172,7 @@ std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlisted(const
   // A server that may not list the storage may be unable to write to it too.
   const Timestamp started = clock_.Now() - std::chrono::floor<std::chrono::milliseconds>(
                                                clock_.MonoNow() - options_.started);
-  const Timestamp since = ReadStorageClock(table).value_or(started);
+  const Timestamp since = ReadStorageClock(RootOf(table)).value_or(started);
   return [id = table.id, since](state::State& state, state::Unit& unit) {
     if (const TableRow* const row = state.catalog().FindTable(id))
       state.files().NoteEarlyWriteId(id, row->next_write_id, since, unit);

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -54,14 +55,18 @@ class Watermarks {
   // For a table whose check passes although it has left out a directory. Reads the storage's clock,
   // and returns what the loop must run before the table goes into service.
   std::function<void(state::State&, state::Unit&)> AdmitUnlisted(const TableRow& table);
-  // Writes a file to learn the time. Unset if that fails.
-  std::optional<Timestamp> ReadStorageClock(const TableRow& table);
+  // As state::Files::SetStorageTimes takes them.
+  std::map<std::string, Timestamp> ReadStorageClocks();
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
 
  private:
-  // Empty for a table outside the roots.
+  // Both are empty for a table outside the roots.
+  std::string RootOf(const TableRow& table) const;
   std::string PathOf(const TableRow& table) const;
+  std::string PathIn(const std::string& root, std::string_view suffix) const;
+  // Writes a file to learn the time. Unset if that fails.
+  std::optional<Timestamp> ReadStorageClock(const std::string& root);
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
   void Update(const state::State& state, TableId table, bool changed);
   // Empty `contents` remove the file.

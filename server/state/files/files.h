@@ -61,7 +61,6 @@ struct SweepTarget {
   Timestamp erased_at{};
   int64_t files = 0;  // in the record
   int64_t bytes = 0;
-  WriteId next_write_id = {};  // none for a replica
 };
 
 // The record of each table's files, and what comparing it with the directories has found. A part of
@@ -103,6 +102,12 @@ class Files {
   // Stores that the write ids from `id` on are issued after `since`, although some directories are
   // unchecked. A later check can then tell these writes from another system's.
   void NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit);
+  // The same for the first id of each table after the times have changed, unless the table has been
+  // listed since. A quiet partition may have held another system's write for days.
+  void SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Unit& unit);
+  void DateWriteId(const TableRow& table, WriteId id, Unit& unit);
+  // All directories of the table have passed the check.
+  void NoteListed(TableId table, Unit& unit);
   // Empty for a replica or a dropped table.
   IssuedWriteIds IssuedIds(TableId table) const;
   void ForgetEarlyWriteIds(TableId table, Unit& unit);

@@ -1,15 +1,38 @@
 // What the sweeper asks of the state: suspending tables and forgetting aborts.
 
+#include <iterator>
 #include <vector>
 
 #include "server/state/catalog/catalog.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::state {
+namespace {
+
+// Every reader gets the periods, so they are kept few. One whose writes have all committed with a
+// list of their files can join the period before it: the record shows any other directory as stray.
+void MergeSettledPeriods(State::Impl& s, TableId table, Unit& unit) {
+  constexpr size_t kKeptPeriods = 4;
+  const IssuedWriteIds issued = s.parts.files.IssuedIds(table);
+  size_t count = issued.early.size();
+  if (count <= kKeptPeriods || s.files.HasNewUnrecorded(table)) return;
+  const auto ids = s.write_ids.At(table, s.published, issued.next);
+  for (auto period = std::next(issued.early.begin()), later = std::next(period);
+       later != issued.early.end() && count > kKeptPeriods;
+       period = later++) {
+    if (ids->RangeValidity(period->first, later->first - 1) != RangeAnswer::kAll) continue;
+    const std::string name = table.ToString() + "." + EncodeStored(period->second);
+    s.attachments.Set(kEarlyWriteIdKey, name, std::nullopt, unit);
+    --count;
+  }
+}
+
+}  // namespace
 
 std::vector<SweepTarget> Files::SweepTargets() const {
   const Impl& s = *impl_;
@@ -27,8 +50,7 @@ std::vector<SweepTarget> Files::SweepTargets() const {
                        .retention = s.RetentionOf(table),
                        .erased_at = s.history.ErasedAt(id),
                        .files = s.files.TotalsOf(id).files,
-                       .bytes = s.files.TotalsOf(id).bytes,
-                       .next_write_id = IsReplica(table) ? WriteId() : table.next_write_id});
+                       .bytes = s.files.TotalsOf(id).bytes});
     if (const auto it = s.suspended.find(id); it != s.suspended.end()) {
       targets.back().suspended_at = it->second.highest_txn;
     }
@@ -78,6 +100,7 @@ absl::Status State::Impl::CheckNotSuspended(TableId table) const {
 void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit) {
   const std::string start = table.ToString() + ".";
   const std::string name = start + EncodeStored(since);
+  impl_->dated.insert(table);
   if (impl_->attachments.Get(kEarlyWriteIdKey, name)) return;
   // An earlier period that issued no id is of no use.
   for (const auto& [time, first] : impl_->attachments.GetAll(kEarlyWriteIdKey, start)) {
@@ -85,6 +108,31 @@ void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& u
       impl_->attachments.Set(kEarlyWriteIdKey, start + time, std::nullopt, unit);
   }
   impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
+  MergeSettledPeriods(*impl_, table, unit);
+}
+
+void Files::SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Unit& unit) {
+  Impl& s = *impl_;
+  for (const auto& [root, time] : s.attachments.GetAll(kStorageTimeKey)) {
+    if (!by_root.contains(root)) s.attachments.Set(kStorageTimeKey, root, std::nullopt, unit);
+  }
+  for (const auto& [root, time] : by_root) s.attachments.Set(kStorageTimeKey, root, time, unit);
+  s.dated.clear();
+}
+
+void Files::DateWriteId(const TableRow& table, WriteId id, Unit& unit) {
+  if (!impl_->dated.insert(table.id).second) return;
+  std::optional<Timestamp> since;
+  for (const auto& [root, time] : impl_->attachments.GetAll(kStorageTimeKey)) {
+    if (root.empty() || fs::IsInside(root, table.location)) since = time;
+  }
+  if (since) NoteEarlyWriteId(table.id, id, *since, unit);
+}
+
+void Files::NoteListed(TableId table, Unit& unit) {
+  SuspendTable(table, absl::OkStatus());
+  ForgetEarlyWriteIds(table, unit);
+  impl_->dated.insert(table);
 }
 
 IssuedWriteIds Files::IssuedIds(TableId table) const {

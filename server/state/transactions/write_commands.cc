@@ -75,8 +75,9 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
 }
 
 WriteId State::Impl::GiveWriteId(OpenTxn& txn, TableId table, Unit& unit) {
-  WriteId& next = registry.Change(table)->next_write_id;
-  const WriteId given = std::exchange(next, next.Next());
+  TableRow& row = *registry.Change(table);
+  const WriteId given = std::exchange(row.next_write_id, row.next_write_id.Next());
+  parts.files.DateWriteId(row, given, unit);
   txn.write_ids.Set(table, given);
   write_ids.Allocate(table, given, txn.row.id, unit);
   unit.events().Allocated(EventTableOf(table), txn.row.id, given);

@@ -88,9 +88,10 @@ absl::Status ForeignWriteCheck::CheckEarlyIds(const acid::Listing& listing) cons
     if (!is_older) return absl::OkStatus();
     const std::string why = fmt::format(
         "was there before this server issued write id {} (if you are sure that a client of this "
-        "server wrote it, its times are wrong: touch it and its files, and it will count as "
-        "part of that write)",
-        dir.max_write_id);
+        "server wrote it, its times are wrong: touch it and its files with a time after {}, and it "
+        "will count as part of that write)",
+        dir.max_write_id,
+        FormatRfc3339(since));
     return AheadOfStore(dir.name, why);
   });
 }

@@ -125,7 +125,14 @@ class DenyingFs final : public fs::ForwardingFileSystem {
  public:
   using ForwardingFileSystem::ForwardingFileSystem;
   std::set<std::string> denied;
-  int requests = 0;  // in partitions
+  int requests = 0;              // in partitions
+  std::chrono::minutes lead{0};  // of the storage's clock over the real one
+
+  absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override {
+    absl::StatusOr<fs::FileInfo> info = ForwardingFileSystem::Stat(path);
+    if (info.ok() && path.find(".clock") != std::string::npos) info->modified += lead;
+    return info;
+  }
 
  private:
   absl::Status CheckUse(const std::string& path, fs::PathUse /*use*/) override {
@@ -178,7 +185,10 @@ class ProvisionalTableTest : public TableCheckerTest {
     const std::string name = acid::DeltaDirName(acid::DirKind::kDelta, id, id, 0);
     compact::WriteAcidFile(
         world_.fs, world_.Dir("p", partition), name, {{.write_id = id.value(), .id = -1}});
-    return fs::JoinPath(world_.Dir("p", partition), name);
+    std::string dir = fs::JoinPath(world_.Dir("p", partition), name);
+    for (const std::string& path : {dir, dir + "/bucket_00000"})
+      std::filesystem::last_write_time(path, std::filesystem::last_write_time(path) + fs_.lead);
+    return dir;
   }
 
   void Write(bool commits) {
@@ -200,7 +210,9 @@ class ProvisionalTableTest : public TableCheckerTest {
   }
 
   Sweeper MakeSweeper(std::chrono::milliseconds interval = std::chrono::seconds(5)) {
-    return {{.interval = interval, .watermarks = &checks_->watermarks},
+    return {{.interval = interval,
+             .aborted_retention = std::chrono::days(7),
+             .watermarks = &checks_->watermarks},
             world_.port,
             world_.executor,
             world_.clock,
@@ -282,55 +294,73 @@ TEST_F(ProvisionalTableTest, AForeignDeltaIsFoundOnceItsDirectoryCanBeListed) {
   }
 }
 
-TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionIsNotTakenForALaterWriteWithItsId) {
-  // The storage's clock is real, so the files have to grow older as the server's time passes.
-  // That must end with a suspension, which stores a time by that clock.
-  const auto pass = [&](std::chrono::minutes time) {
-    for (; time.count() > 0 && Suspension().ok(); time -= std::chrono::minutes(10)) {
-      for (const auto& entry : std::filesystem::recursive_directory_iterator(world_.Dir("p", "")))
-        std::filesystem::last_write_time(entry, entry.last_write_time() - std::chrono::minutes(10));
-      world_.executor.Advance(std::chrono::minutes(10));
+// Another system writes while the server runs and has no reason to list the table.
+class QuietTableTest : public ProvisionalTableTest {
+ protected:
+  void Wait(unsigned minutes) {
+    for (unsigned waited = 0; waited < minutes; waited += 10) {
+      fs_.lead += kStep;
+      state().ExtendLeases(kStep);
+      world_.executor.Advance(kStep);
     }
-  };
-  for (unsigned seed = 0; seed < 18; ++seed) {
-    SCOPED_TRACE(seed);
-    std::mt19937 random(seed);
-    Sweeper sweeper = MakeSweeper(std::chrono::minutes(10));
-    sweeper.Start();
-    pass(std::chrono::minutes(10));
-    const unsigned commits = random() % 4;
-    // Outside the table's partitions, it gets the id of a write that lists its files.
-    const bool is_outside = seed % 4 == 1;
-    const WriteId id(world_.Table("p").next_write_id.value() + (is_outside ? 0 : commits));
-    const std::string foreign = seed % 4 == 0 ? "" : WriteDelta(is_outside ? "k=9" : "k=2", id);
-    pass(std::chrono::minutes(80));
-    for (unsigned i = 0; i < commits; ++i) {
-      // Without a list of files, the commit would have the table listed.
+  }
+
+  // Without a list of files, a commit would have the table listed.
+  void CommitWithFiles(unsigned count) {
+    for (; count > 0 && Suspension().ok(); --count) {
       const state::CommitTxn commit{world_.Open(), {{.table = NameOf("p"), .files_listed = true}}};
       world_.Allocate(commit.txn, "p");
       EXPECT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
         return s.Commit(commit, now, unit).status();
       }),
                   IsOk());
-      pass(std::chrono::minutes(random() % 100));
+      Wait(random_() % 150);
     }
-    EXPECT_THAT(Suspension(), IsOk());
+  }
+
+  absl::Status CheckAsReader(const std::string& partition) {
+    const state::TableView view = state().catalog().View(table_).value();
+    const FileRecord record = state().files().RecordOf(table_, partition).value();
+    EXPECT_LE(record.issued.early.size(), 4);
+    return AuditPartition(fs_, view, record, AuditMode::kRecord).value().foreign;
+  }
+
+  static constexpr std::chrono::minutes kStep{10};
+  std::mt19937 random_;
+};
+
+TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    SCOPED_TRACE(seed);
+    random_.seed(seed);
+    Sweeper sweeper = MakeSweeper(kStep);
+    sweeper.Start();
+    Wait(10);
+    CommitWithFiles(random_() % 8);
+    const std::string partition = random_() % 3 == 0 ? "k=9" : "k=2";
+    const unsigned commits = random_() % 4;
+    const WriteId id(world_.Table("p").next_write_id.value() + commits);
+    const std::string foreign = seed % 4 == 0 ? "" : WriteDelta(partition, id);
+    Wait(80);
+    CommitWithFiles(commits);
+    if (random_() % 4 == 0) world_.port.Restart();  // a takeover, which checks nothing first
     const TxnId txn = world_.Open();
     const std::string own = WriteDelta("k=1", world_.Allocate(txn, "p"));
-    const bool engine_commits = seed % 3 == 0;
-    if (seed % 3 == 1) {
+    CommitWithFiles(random_() % 8);
+    if (random_() % 3 == 0 && Suspension().ok()) {
       Write(/*commits=*/false);  // has the table listed while `txn` is open
-      pass(std::chrono::minutes(10));
+      Wait(10);
     }
+    world_.Stop(sweeper);
+    if (random_() % 2 == 0) world_.port.Restart();
+    const bool engine_commits = random_() % 2 == 0 && Suspension().ok();
     if (engine_commits) {
       EXPECT_THAT(world_.Commit(txn), IsOk());
     } else {
       world_.Abort(txn);
     }
-    pass(std::chrono::minutes(10));
-    world_.Stop(sweeper);
-    EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
-    KillAndStart();
+    EXPECT_THAT(CheckAsReader("k=1"), IsOk());
+    EXPECT_EQ(MetadataOf(CheckAsReader(partition))["path"], foreign);
     Sweep();
     EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
     if (!foreign.empty()) EXPECT_GT(std::filesystem::remove_all(foreign), 0);
@@ -338,6 +368,25 @@ TEST_F(ProvisionalTableTest, AForeignDeltaInAQuietPartitionIsNotTakenForALaterWr
     ASSERT_THAT(Suspension(), IsOk());
     EXPECT_EQ(std::filesystem::exists(own), engine_commits);
   }
+}
+
+TEST_F(QuietTableTest, ARecordedWriteIsNotJudgedByItsAge) {
+  Sweeper sweeper = MakeSweeper(kStep);
+  sweeper.Start();
+  Wait(130);
+  world_.Stop(sweeper);
+  world_.InsertOne("p", "k=1");  // with a clock that is two hours behind
+  ASSERT_THAT(CheckAsReader("k=1"), HasReason(ErrorReason::kTableAheadOfStore));
+  const std::string name = acid::DeltaDirName(acid::DirKind::kDelta, WriteId(4), WriteId(4), 0);
+  const std::string file = name + "/bucket_00000";
+  const int64_t size = fs_.Stat(fs::JoinPath(world_.Dir("p", "k=1"), file)).value().size;
+  ASSERT_THAT(world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
+    s.files().UpdateRecord({.table = table_, .partition = "k=1", .put = {{file, size}}}, now, unit);
+    return absl::OkStatus();
+  }),
+              IsOk());
+  Sweep();
+  EXPECT_THAT(Suspension(), IsOk());
 }
 
 // A foreign delta has the id of an aborted write, and the check could not see it.
