@@ -85,7 +85,7 @@ void OutStream::Grow(size_t count) {
 bool OutStream::Compress(std::string_view block, std::string* out) {
   const size_t before = out->size();
   if (absl::Status status = compressor_->Append(block, out); !status.ok()) failure_ = status;
-  if (block.size() < kProbeBytes || HasShrunk(block.size(), out->size() - before)) return true;
+  if (HasShrunk(block.size(), out->size() - before)) return true;
   out->resize(before);
   return false;
 }
