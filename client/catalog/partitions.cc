@@ -150,12 +150,10 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(const bool has_data,
                         table::MayHoldData(fs, table.location, {name, fs::EntryKind::kDirectory}));
   if (!has_data) return name;
-  return MakeError(
-      ErrorReason::kAlreadyExists,
-      Printable(PartitionDirectory(table.location, name)) +
-          " holds files; move them out of the table. Then add them with `skepctl load`, or, if "
-          "they are in bases and deltas, register them as another table and insert its rows",
-      {{"name", name}});
+  return MakeError(ErrorReason::kAlreadyExists,
+                   Printable(PartitionDirectory(table.location, name)) +
+                       " holds files; move it out of the table. " + table::kAdviceOnOutsideFiles,
+                   {{"name", name}});
 }
 
 }  // namespace

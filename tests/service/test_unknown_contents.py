@@ -39,7 +39,7 @@ class UnknownContents(DaemonTest):
         table, other = self.create("k int", "--partitioned-by", "p int"), self.filled(9)
         self.insert(table, [{"k": 1, "p": 1}])
         partition = shutil.copytree(self.location(other), self.location(table) / "p=2")
-        self.fails("register them as another table", "add", "partition", f"{table}/p=2")
+        self.fails("register it as another table", "add", "partition", f"{table}/p=2")
         aside = self.new_name()
         self.ctl("register", "table", aside, partition.rename(self.home / "warehouse" / aside))
         self.ctl("sql", f"INSERT INTO {table} SELECT k, 2 FROM {aside}")

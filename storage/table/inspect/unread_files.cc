@@ -172,8 +172,8 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
       if (data) {
         found.push_back({.path = path,
                          .reason = "is outside the table's partitions",
-                         .advice = "Unless it belongs to an open or aborted write, load it into "
-                                   "the table or move it out"});
+                         .advice = "Unless it belongs to an open or aborted write, move it out. "});
+        found.back().advice += kAdviceOnOutsideFiles;
       }
     }
   }

@@ -49,6 +49,11 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
                                                         const acid::Selection& selection,
                                                         TableKind kind = TableKind::kFullAcid);
 
+// Follows the advice to move a directory out of a transactional table.
+inline constexpr char kAdviceOnOutsideFiles[] =
+    "To keep its rows, then use `skepctl load` or LOAD DATA, or, if it has bases or deltas, "
+    "register it as another table in a warehouse root and insert them from there";
+
 // Searches the levels above the leaf `partitions` of a table. An unpartitioned table has one
 // partition with an empty name, and nothing outside it.
 absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(

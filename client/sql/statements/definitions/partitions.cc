@@ -99,13 +99,12 @@ absl::Status RepairTransactional(Context& context,
       table::FindFilesOutsidePartitions(context.environment.fs, table.location, partitions));
   context.message = "nothing to repair";
   if (outside.empty()) return absl::OkStatus();
-  return context.parser.ErrorAt(
-      name.offset,
-      Printable(outside[0].path) +
-          " is in no partition, and a transactional table gets its "
-          "partitions from writes; move it out. Then use LOAD DATA, or, if it has bases or deltas, "
-          "register it as another table and insert its rows",
-      ErrorReason::kNotSupported);
+  return context.parser.ErrorAt(name.offset,
+                                Printable(outside[0].path) +
+                                    " is in no partition, and a transactional table gets its "
+                                    "partitions from writes; move it out. " +
+                                    table::kAdviceOnOutsideFiles,
+                                ErrorReason::kNotSupported);
 }
 
 // The differences from the directories that are made good. The others give warnings.
