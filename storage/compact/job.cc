@@ -332,10 +332,9 @@ class Job {
       SKEP_RETURN_IF_ERROR(VerifyInputFiles(fs_, request_, manifest_, group, runner_.poll));
       SKEP_ASSIGN_OR_RETURN(const int64_t bytes,
                             WriteFileGroup(checksumming_, *format_, group, dir, runner_.poll));
-      std::optional<uint32_t> written;
-      for (const auto& [name, checksum] : checksumming_.ChecksumsOf(dir, {{group.name, bytes}})) {
-        written = checksums_[fs::JoinPath(insert_output(), name)] = checksum;
-      }
+      const std::optional<uint32_t> written =
+          FindChecksum(checksumming_.ChecksumsOf(dir, {{group.name, bytes}}), group.name);
+      if (written) checksums_[fs::JoinPath(insert_output(), group.name)] = *written;
       totals_ += {.bytes_written = bytes, .files_written = 1};
       (group.is_copy() ? progress_.bytes.copied : progress_.bytes.rewritten) += group.bytes;
       SKEP_RETURN_IF_ERROR(FinishFile(group.name, written));
