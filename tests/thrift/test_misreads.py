@@ -47,8 +47,12 @@ class ReadsOnS3(FaultTest, ReadTest):
         listing = f"prefix=.*/{table[2:]}/delta_"
         slow = self.server.inject(listing, lambda serve: time.sleep(1) or serve(), times=100)
         self.assertEqual(self.refusal(table), "")
-        listings = slow.hits
-        self.assertEqual((self.refusal(table), slow.hits), ("", listings))
+
+        def reads_without_listing():
+            listings = slow.hits
+            return not self.refusal(table) and slow.hits == listings
+
+        wait_for(reads_without_listing, "a read at a time when the sweeper does not list the table")
 
 
 class Reads(LayoutTest, ReadTest):
