@@ -16,16 +16,21 @@ namespace {
 
 // Every reader gets the periods, so they are kept few. One whose writes have all committed with a
 // list of their files can join the period before it: the record shows any other directory as stray.
-void MergeSettledPeriods(State::Impl& s, TableId table, Unit& unit) {
-  constexpr size_t kKeptPeriods = 4;
+// The others pile up only while the table cannot be listed, and then the old ones give way too.
+void MergePeriods(State::Impl& s, TableId table, Unit& unit) {
+  constexpr size_t kUsualPeriods = 4;
+  constexpr size_t kMaxPeriods = 32;
   const IssuedWriteIds issued = s.parts.files.IssuedIds(table);
   size_t count = issued.early.size();
-  if (count <= kKeptPeriods || s.files.HasNewUnrecorded(table)) return;
+  if (count <= kUsualPeriods) return;
   const auto ids = s.write_ids.At(table, s.published, issued.next);
   for (auto period = std::next(issued.early.begin()), later = std::next(period);
-       later != issued.early.end() && count > kKeptPeriods;
+       later != issued.early.end() && count > kUsualPeriods;
        period = later++) {
-    if (ids->RangeValidity(period->first, later->first - 1) != RangeAnswer::kAll) continue;
+    const bool is_settled =
+        !s.files.HasNewUnrecorded(table) &&
+        ids->RangeValidity(period->first, later->first - 1) == RangeAnswer::kAll;
+    if (!is_settled && count <= kMaxPeriods) continue;
     const std::string name = table.ToString() + "." + EncodeStored(period->second);
     s.attachments.Set(kEarlyWriteIdKey, name, std::nullopt, unit);
     --count;
@@ -108,7 +113,7 @@ void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& u
       impl_->attachments.Set(kEarlyWriteIdKey, start + time, std::nullopt, unit);
   }
   impl_->attachments.Set(kEarlyWriteIdKey, name, id.value(), unit);
-  MergeSettledPeriods(*impl_, table, unit);
+  MergePeriods(*impl_, table, unit);
 }
 
 void Files::SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Unit& unit) {

@@ -370,6 +370,18 @@ TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
   }
 }
 
+TEST_F(QuietTableTest, PeriodsDoNotPileUpWhileItCannotBeListed) {
+  fs_.denied = {world_.Dir("p", "k=2")};
+  Sweeper sweeper = MakeSweeper(kStep);
+  sweeper.Start();
+  for (int hours = 0; hours < 40; ++hours) {
+    Wait(60);
+    Write(/*commits=*/false);
+  }
+  world_.Stop(sweeper);
+  EXPECT_THAT(state().files().IssuedIds(table_).early, ::testing::SizeIs(32));
+}
+
 TEST_F(QuietTableTest, ARecordedWriteIsNotJudgedByItsAge) {
   Sweeper sweeper = MakeSweeper(kStep);
   sweeper.Start();
