@@ -81,6 +81,16 @@ class MoveTest(MoveCase):
         self.assertEqual(self.sql("SELECT * FROM a ORDER BY k"), [[3, 2], [5, 1]])
         self.assertFalse(self.old.exists())
 
+    def test_the_write_of_another_system_is_not_copied_into_place(self):
+        self.fill()
+        for partition in "p=2", "p=9":
+            foreign = shutil.copytree(self.old / "a/p=2/delta_0000001_0000001_0000", self.old / f"a/{partition}/delta_0000003_0000003_0000")
+            self.move_fails(f"{foreign} has write id 3")
+            shutil.rmtree(foreign)
+            wait_for(lambda: self.try_ctl("read", self.table).returncode == 0, "the end of any suspension")
+        self.move()
+        self.assertEqual(contents(self.new), contents(self.old))
+
     def test_it_waits_for_a_writer_and_takes_its_rows(self):
         self.fill()
         writer, late = self.start(), self.start()
