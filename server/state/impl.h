@@ -109,8 +109,8 @@ struct State::Impl {
     TxnId highest_txn;
   };
   std::map<TableId, Suspension> suspended;
-  // Listed whole, or given a period of early write ids, since the storage's clocks were last read.
-  std::set<TableId> dated;
+  std::optional<MonoTime> storage_times_read;  // unset if they are from before the load
+  std::map<TableId, MonoTime> dated;  // when last listed whole or given a period of early write ids
   std::map<std::string, absl::Status> root_problems;  // of those that are not recognized
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   std::set<std::pair<TableId, std::string>> leftovers;  // dropped partitions with unknown files
@@ -197,7 +197,7 @@ struct State::Impl {
   std::vector<TableCommit> TablesOfCommit(const OpenTxn& txn, const std::set<Write>& writes) const;
   void ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit);
   // Gives `txn` the table's next write id.
-  WriteId GiveWriteId(OpenTxn& txn, TableId table, Unit& unit);
+  WriteId GiveWriteId(OpenTxn& txn, TableId table, Now now, Unit& unit);
   // The ids from the table's next up to `last` are nobody's here: they count as committed, and
   // older snapshots do not see them.
   void SkipWriteIds(TableId table, WriteId last, Unit& unit);

@@ -55,6 +55,7 @@ void State::Seal(Unit& unit) {
     s.parts.files.ForgetEarlyWriteIds(id, unit);
     s.history.ForgetTable(id);
     s.undrop_errors.erase(id);
+    s.dated.erase(id);
     s.attachments.ForgetTable(id);
     s.write_ids.ForgetTable(id);
     s.marks.DropTable(id);

@@ -105,17 +105,15 @@ void Sweeper::Pass() {
       });
 }
 
-// Another system's write in a quiet partition is then recognized by its age, within an hour.
+// Another system's write in a quiet partition is then recognized by its age.
 void Sweeper::ReadStorageClocks() {
-  const MonoTime now = clock_.MonoNow();
-  if (options_.watermarks == nullptr || visits_.empty() ||
-      now < clocks_read_ + std::chrono::hours(1))
+  if (options_.watermarks == nullptr || visits_.empty() || clock_.MonoNow() < clocks_due_)
     return VisitNext();
-  clocks_read_ = now;
+  clocks_due_ = clock_.MonoNow() + std::chrono::hours(1);
   AskStatus(
       [times = options_.watermarks->ReadStorageClocks()](
-          state::State& state, state::Now, state::Unit& unit) {
-        state.files().SetStorageTimes(times, unit);
+          state::State& state, state::Now now, state::Unit& unit) {
+        state.files().SetStorageTimes(times, now, unit);
         return absl::OkStatus();
       },
       [this](const absl::Status&) { VisitNext(); });  // a full store must not stop the cleaning
@@ -251,9 +249,10 @@ void Sweeper::Audit() {
     if (found.has_trash && options_.clean) request.verify.insert(partition);
   }
   Ask<std::vector<std::string>>(
-      [table, lists_all = current_.lists_all](state::State& state, state::Now, state::Unit& unit) {
+      [table, lists_all = current_.lists_all](
+          state::State& state, state::Now now, state::Unit& unit) {
         if (lists_all) {
-          state.files().NoteListed(table, unit);
+          state.files().NoteListed(table, now, unit);
           state.files().BeginRecording(table, unit);
         }
         return state.files().StoredPartitions(table);

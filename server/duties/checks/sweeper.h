@@ -90,7 +90,7 @@ class Sweeper final : public Duty {
   const Options options_;
 
   std::map<TableId, Visit> visits_;
-  MonoTime clocks_read_ = clock_.MonoNow();
+  MonoTime clocks_due_ = clock_.MonoNow() + std::chrono::minutes(5);  // not during a busy start
   std::optional<CommitSeq> seen_;           // the visits know of all use up to this
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<std::pair<state::SweepTarget, SweepSchedule::Scope>> due_;  // in the running pass

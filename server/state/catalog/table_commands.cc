@@ -218,7 +218,7 @@ absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, U
   if (command.at_commit) row.created_seq = TableRow::kUncommitted;
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
   s.attachments.Apply(id, command.attachments, unit);
-  if (writer != nullptr) s.GiveWriteId(*writer, id, unit);
+  if (writer != nullptr) s.GiveWriteId(*writer, id, now, unit);
   s.Remember(command.request, RequestKind::kCreateTable, fingerprint, id.value(), 1, now, unit);
   return s.InfoOf(*s.registry.Find(id));
 }

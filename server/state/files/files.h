@@ -102,12 +102,13 @@ class Files {
   // Stores that the write ids from `id` on are issued after `since`, although some directories are
   // unchecked. A later check can then tell these writes from another system's.
   void NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit);
-  // The same for the first id of each table after the times have changed, unless the table has been
-  // listed since. A quiet partition may have held another system's write for days.
-  void SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Unit& unit);
-  void DateWriteId(const TableRow& table, WriteId id, Unit& unit);
+  // The same, at most hourly, for a table that has not been listed for an hour. A quiet partition
+  // may have held another system's write for days.
+  void DateWriteId(const TableRow& table, WriteId id, Now now, Unit& unit);
+  // For DateWriteId: times that the clocks of the roots have passed. "" is for all other places.
+  void SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Now now, Unit& unit);
   // All directories of the table have passed the check.
-  void NoteListed(TableId table, Unit& unit);
+  void NoteListed(TableId table, Now now, Unit& unit);
   // Empty for a replica or a dropped table.
   IssuedWriteIds IssuedIds(TableId table) const;
   void ForgetEarlyWriteIds(TableId table, Unit& unit);

@@ -1,5 +1,6 @@
 // What the sweeper asks of the state: suspending tables and forgetting aborts.
 
+#include <chrono>
 #include <iterator>
 #include <vector>
 
@@ -105,7 +106,6 @@ absl::Status State::Impl::CheckNotSuspended(TableId table) const {
 void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit) {
   const std::string start = table.ToString() + ".";
   const std::string name = start + EncodeStored(since);
-  impl_->dated.insert(table);
   if (impl_->attachments.Get(kEarlyWriteIdKey, name)) return;
   // An earlier period that issued no id is of no use.
   for (const auto& [time, first] : impl_->attachments.GetAll(kEarlyWriteIdKey, start)) {
@@ -116,28 +116,38 @@ void Files::NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& u
   MergePeriods(*impl_, table, unit);
 }
 
-void Files::SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Unit& unit) {
+void Files::SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Now now, Unit& unit) {
   Impl& s = *impl_;
   for (const auto& [root, time] : s.attachments.GetAll(kStorageTimeKey)) {
     if (!by_root.contains(root)) s.attachments.Set(kStorageTimeKey, root, std::nullopt, unit);
   }
   for (const auto& [root, time] : by_root) s.attachments.Set(kStorageTimeKey, root, time, unit);
-  s.dated.clear();
+  s.storage_times_read = now.mono;
 }
 
-void Files::DateWriteId(const TableRow& table, WriteId id, Unit& unit) {
-  if (!impl_->dated.insert(table.id).second) return;
-  std::optional<Timestamp> since;
-  for (const auto& [root, time] : impl_->attachments.GetAll(kStorageTimeKey)) {
-    if (root.empty() || fs::IsInside(root, table.location)) since = time;
+void Files::DateWriteId(const TableRow& table, WriteId id, Now now, Unit& unit) {
+  Impl& s = *impl_;
+  const auto [dated, is_new] = s.dated.try_emplace(table.id, now.mono);
+  if (!is_new && now.mono < dated->second + std::chrono::hours(1)) return;
+  dated->second = now.mono;
+  std::optional<Timestamp> read;
+  for (const auto& [root, time] : s.attachments.GetAll(kStorageTimeKey)) {
+    if (root.empty() || fs::IsInside(root, table.location)) read = time;
   }
-  if (since) NoteEarlyWriteId(table.id, id, *since, unit);
+  if (!read) return;
+  const auto passed = now.mono - s.storage_times_read.value_or(now.mono);
+  const Timestamp since = *read + std::chrono::floor<std::chrono::milliseconds>(passed);
+  // The check after a start may have noted a later time.
+  const IssuedWriteIds issued = IssuedIds(table.id);
+  if (issued.early.empty() || issued.early.rbegin()->second < since)
+    NoteEarlyWriteId(table.id, id, since, unit);
 }
 
-void Files::NoteListed(TableId table, Unit& unit) {
+void Files::NoteListed(TableId table, Now now, Unit& unit) {
+  if (impl_->registry.Find(table) == nullptr) return;
   SuspendTable(table, absl::OkStatus());
   ForgetEarlyWriteIds(table, unit);
-  impl_->dated.insert(table);
+  impl_->dated[table] = now.mono;
 }
 
 IssuedWriteIds Files::IssuedIds(TableId table) const {

@@ -67,17 +67,17 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
       s.write_ids.Resolve(table, own, WriteIds::Outcome::kAborted, unit);
       s.changes.Record(table, "", unit.seq());
     }
-    answer.ids.emplace_back(id, s.GiveWriteId(*txn, table, unit));
+    answer.ids.emplace_back(id, s.GiveWriteId(*txn, table, now, unit));
     if (provisional_since)
       s.parts.files.NoteEarlyWriteId(table, answer.ids.back().second, *provisional_since, unit);
   }
   return answer;
 }
 
-WriteId State::Impl::GiveWriteId(OpenTxn& txn, TableId table, Unit& unit) {
+WriteId State::Impl::GiveWriteId(OpenTxn& txn, TableId table, Now now, Unit& unit) {
   TableRow& row = *registry.Change(table);
   const WriteId given = std::exchange(row.next_write_id, row.next_write_id.Next());
-  parts.files.DateWriteId(row, given, unit);
+  parts.files.DateWriteId(row, given, now, unit);
   txn.write_ids.Set(table, given);
   write_ids.Allocate(table, given, txn.row.id, unit);
   unit.events().Allocated(EventTableOf(table), txn.row.id, given);

@@ -370,6 +370,34 @@ TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
   }
 }
 
+TEST_F(QuietTableTest, AStalledSweeperDoesNotHideAForeignDelta) {
+  Sweeper sweeper = MakeSweeper(kStep);
+  sweeper.Start();
+  Wait(10);
+  world_.Stop(sweeper);
+  Wait(60);
+  const std::string foreign = WriteDelta("k=2", world_.Table("p").next_write_id);
+  Wait(10);
+  Write(/*commits=*/false);
+  Sweep();
+  EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+}
+
+TEST_F(QuietTableTest, TheLastRunsTimeDoesNotReplaceThatOfTheStart) {
+  Sweeper sweeper = MakeSweeper(kStep);
+  sweeper.Start();
+  Wait(10);
+  world_.Stop(sweeper);
+  const std::string foreign = WriteDelta("k=2", world_.Table("p").next_write_id);
+  fs_.denied = {world_.Dir("p", "k=2")};
+  KillAndStart();
+  Sweep();
+  Write(/*commits=*/false);
+  fs_.denied.clear();
+  Sweep();
+  EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+}
+
 TEST_F(QuietTableTest, PeriodsDoNotPileUpWhileItCannotBeListed) {
   fs_.denied = {world_.Dir("p", "k=2")};
   Sweeper sweeper = MakeSweeper(kStep);
