@@ -7,7 +7,6 @@
 #include "server/state/catalog/catalog.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
-#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/in_place_replica.h"
 #include "storage/model/replica_source.h"
@@ -132,7 +131,7 @@ void Files::DateWriteId(const TableRow& table, WriteId id, Now now, Unit& unit) 
   dated->second = now.mono;
   std::optional<Timestamp> read;
   for (const auto& [root, time] : s.attachments.GetAll(kStorageTimeKey)) {
-    if (root.empty() || fs::IsInside(root, table.location)) read = time;
+    if (root.empty() || IsInside(table.location, root)) read = time;
   }
   if (!read) return;
   const auto passed = now.mono - s.storage_times_read.value_or(now.mono);
