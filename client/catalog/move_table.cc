@@ -300,7 +300,11 @@ class TableMover {
     for (const auto& [partition, listing] :
          UnrecordedDirectories(row.schema.partition_columns.size())) {
       const FileRecord record{.partition = partition, .issued = records.front().issued};
-      SKEP_RETURN_IF_ERROR(table::ForeignWriteCheck(fs_, row, none_committed, record).Run(listing));
+      const absl::Status found =
+          table::ForeignWriteCheck(fs_, row, none_committed, record).Run(listing);
+      if (ReasonOf(found) == ErrorReason::kTableAheadOfStore)
+        txn_->core()->ReportDamage(table_.name, partition);
+      SKEP_RETURN_IF_ERROR(found);
     }
     return absl::OkStatus();
   }

@@ -86,6 +86,8 @@ class MoveTest(MoveCase):
         for partition in "p=2", "p=9":
             foreign = shutil.copytree(self.old / "a/p=2/delta_0000001_0000001_0000", self.old / f"a/{partition}/delta_0000003_0000003_0000")
             self.move_fails(f"{foreign} has write id 3")
+            if partition == "p=2":
+                self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
             shutil.rmtree(foreign)
             wait_for(lambda: self.try_ctl("read", self.table).returncode == 0, "the end of any suspension")
         self.move()
