@@ -50,7 +50,8 @@ class ReadsOnS3(FaultTest, ReadTest):
 
         def reads_without_listing():
             listings = slow.hits
-            return not self.refusal(table) and slow.hits == listings
+            self.assertEqual(self.refusal(table), "")
+            return slow.hits == listings
 
         wait_for(reads_without_listing, "a read at a time when the sweeper does not list the table")
 

@@ -343,6 +343,7 @@ TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
     const std::string foreign = seed % 4 == 0 ? "" : WriteDelta(partition, id);
     Wait(80);
     CommitWithFiles(commits);
+    EXPECT_THAT(Suspension(), IsOk());
     if (random_() % 4 == 0) world_.port.Restart();  // a takeover, which checks nothing first
     const TxnId txn = world_.Open();
     const std::string own = WriteDelta("k=1", world_.Allocate(txn, "p"));
@@ -363,11 +364,26 @@ TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
     EXPECT_EQ(MetadataOf(CheckAsReader(partition))["path"], foreign);
     Sweep();
     EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+    KillAndStart();
+    Sweep();
+    EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
     if (!foreign.empty()) EXPECT_GT(std::filesystem::remove_all(foreign), 0);
     Sweep();
     ASSERT_THAT(Suspension(), IsOk());
     EXPECT_EQ(std::filesystem::exists(own), engine_commits);
   }
+}
+
+TEST_F(QuietTableTest, AForeignPartitionIsFoundAfterAWriteThatListsItsFiles) {
+  Sweeper sweeper = MakeSweeper(kStep);
+  sweeper.Start();
+  Wait(10);
+  const std::string foreign = WriteDelta("k=9", world_.Table("p").next_write_id);
+  Wait(80);
+  CommitWithFiles(3);
+  world_.Stop(sweeper);
+  Sweep();
+  EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
 }
 
 TEST_F(QuietTableTest, AStalledSweeperDoesNotHideAForeignDelta) {
