@@ -290,6 +290,7 @@ class TableMover {
   }
 
   // A copy has new times, so only the source shows which directory is older than its write id.
+  // The server checks that too, but not in the directories that only clients may read.
   absl::Status CheckNoForeignWrite() {
     if (!IsTransactional(table_.kind)) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const TableRow row, wire::FromProto(plan_.table()));

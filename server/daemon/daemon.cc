@@ -194,6 +194,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
       SweepInterval(settings_), settings_.warehouse.roots, !settings_.monitor.listen.empty()};
   trash_ =
       std::make_unique<duties::TrashKeeper>(trash, *port_, ExecutorFor("cleaner"), clock_, fs_);
+  moves_ = std::make_unique<duties::MoveChecker>(
+      std::bind_front(&loop::LoopPort::RunAndWait, &server_->port()), ExecutorFor("moves"), fs_);
   restore_report_ = backend_.UnreviewedRestore();
   DescribeSettings()();
   const auto hand_over = [this](const std::string& successor) {
@@ -208,6 +210,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   dependencies_->archive = store_.get();
   dependencies_->roots = &roots_;
   dependencies_->trash = trash_.get();
+  dependencies_->moves = moves_.get();
   dependencies_->overview = [this](const state::State& state, state::Now now) {
     return monitor::ReadOverview(state, now, MonitorFacts());
   };

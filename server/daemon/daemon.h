@@ -23,6 +23,7 @@
 #include "server/daemon/notify.h"
 #include "server/daemon/process/leased_file_system.h"
 #include "server/discovery/partition_manager.h"
+#include "server/duties/checks/copy_check.h"
 #include "server/duties/checks/table_checker.h"
 #include "server/duties/checks/watermarks.h"
 #include "server/duties/directory_desk.h"
@@ -163,6 +164,7 @@ class Daemon {
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
   std::unique_ptr<duties::TrashKeeper> trash_;
+  std::unique_ptr<duties::MoveChecker> moves_;
   std::unique_ptr<rpc::Dependencies> dependencies_;
   std::unique_ptr<rpc::HealthService> health_;
   std::unique_ptr<rpc::ReflectionService> reflection_;

@@ -72,6 +72,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   if (!serving_ || stopped_) return;
   stopped_ = true;
   trash_->Cancel();
+  moves_->Cancel();
   const MonoTime begin = clock_.MonoNow();
   // Clients wait for a successor from the drain on, so they need not wait for these too.
   if (term_ != nullptr) StopDuties(deadline);

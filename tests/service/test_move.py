@@ -11,8 +11,10 @@ from harness import SKEPCTL, wait_for
 from mock_s3 import MockS3, s3_error
 from mock_webhdfs import MockWebHdfs
 from remote_harness import FaultTest
+from secure_daemon import Client
 from sql_harness import SqlTest
 from test_restore import RestoreCase
+from test_roles import lock_on, name_of
 from warehouses import S3Warehouse, warehouse_on_mock_hdfs, warehouse_on_mock_s3
 
 
@@ -81,17 +83,40 @@ class MoveTest(MoveCase):
         self.assertEqual(self.sql("SELECT * FROM a ORDER BY k"), [[3, 2], [5, 1]])
         self.assertFalse(self.old.exists())
 
+    def write_foreign_delta(self, partition):
+        return shutil.copytree(self.old / "a/p=2/delta_0000001_0000001_0000", self.old / f"a/{partition}/delta_0000003_0000003_0000")
+
+    def await_refusal(self):
+        dry_run = ("move", "table", self.table, self.new / "a", "--dry-run")
+        wait_for(lambda: "is ahead of the store" in self.try_ctl(*dry_run).stderr, "the suspension")
+
     def test_the_write_of_another_system_is_not_copied_into_place(self):
         self.fill()
         for partition in "p=2", "p=9":
-            foreign = shutil.copytree(self.old / "a/p=2/delta_0000001_0000001_0000", self.old / f"a/{partition}/delta_0000003_0000003_0000")
+            foreign = self.write_foreign_delta(partition)
             self.move_fails(f"{foreign} has write id 3")
-            if partition == "p=2":
-                self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
+            if partition == "p=9":
+                self.await_refusal()  # by the check that the server began when the move was planned
+            self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
             shutil.rmtree(foreign)
-            wait_for(lambda: self.try_ctl("read", self.table).returncode == 0, "the end of any suspension")
+            wait_for(lambda: self.try_ctl("read", self.table).returncode == 0, "the end of the suspension")
         self.move()
         self.assertEqual(contents(self.new), contents(self.old))
+
+    def test_the_server_refuses_that_write_if_the_client_does_not_look(self):
+        self.fill()
+        client = Client(self.env["SKEP_ENDPOINT"])
+        self.addCleanup(client.channel.close)
+        move = {"table": name_of(self.table), "from": str(self.old / "a"), "to": str(self.new / "a")}
+        version = client.call("PlanMove", **move)[1]["version"]
+        foreign = self.write_foreign_delta("p=2")
+        self.precopy()
+        txn = client.call("OpenTransactions", count=1, user="u", host="h")[1]["first_txn_id"]
+        client.call("AcquireLocks", txn_id=txn, components=lock_on(self.table, "EXCLUSIVE"))
+        self.assertIn(f"{foreign} has write id 3", client.call("MoveTable", move=move, txn_id=txn, version=version)[1])
+        client.call("CommitTransaction", txn_id=txn)
+        self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
+        self.assertEqual(self.place("a"), self.old / "a")
 
     def test_it_waits_for_a_writer_and_takes_its_rows(self):
         self.fill()

@@ -177,7 +177,7 @@ void Sweeper::VisitNext() {
   struct Facts {
     TableFacts table;
     bool in_service;
-    std::vector<FileRecord> to_date;
+    std::vector<FileRecord> suspects;
     absl::StatusOr<TableSurvey> survey;
   };
   Ask<Facts>(
@@ -185,25 +185,25 @@ void Sweeper::VisitNext() {
           state::State& state, state::Now, state::Unit&) mutable -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
         const bool in_service = state.files().CheckNotSuspended(facts.table.id).ok();
-        std::vector<FileRecord> to_date = RecordsToDate(state, facts, survey);
-        return Facts{std::move(facts), in_service, std::move(to_date), std::move(survey)};
+        std::vector<FileRecord> suspects = SuspectRecords(state, facts, survey);
+        return Facts{std::move(facts), in_service, std::move(suspects), std::move(survey)};
       },
       [this](absl::StatusOr<Facts> facts) {
         if (WasNotTaken(facts.status())) return Finish(facts.status());
         if (!facts.ok() || facts->table.table.id != current_.target.id) return VisitNext();
         current_.facts = std::move(facts->table);
         current_.survey = std::move(facts->survey);
-        Judge(facts->in_service, facts->to_date);
+        Judge(facts->in_service, facts->suspects);
       });
 }
 
-void Sweeper::Judge(bool in_service, const std::vector<FileRecord>& to_date) {
+void Sweeper::Judge(bool in_service, const std::vector<FileRecord>& suspects) {
   auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
-  suspension = JudgeSurvey(fs_, target, survey, facts, to_date);
+  suspension = JudgeSurvey(fs_, target, survey, facts, suspects);
   // A partial survey is enough to suspend the table, but not to clean it.
   const bool is_partial = survey.ok() && !refusals.first.ok();
   if (is_partial) survey = refusals.first;

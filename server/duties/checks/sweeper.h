@@ -68,7 +68,7 @@ class Sweeper final : public Duty {
   void ReadStorageClocks();
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
-  void Judge(bool in_service, const std::vector<FileRecord>& to_date);
+  void Judge(bool in_service, const std::vector<FileRecord>& suspects);
   void AdmitUnlisted();
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);

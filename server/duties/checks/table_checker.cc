@@ -237,15 +237,15 @@ void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> surve
          [this, target, survey = std::move(survey), then = std::move(then)](
              state::State& state) mutable {
            state::TableView view = state.catalog().View(target.id).value();
-           std::vector<FileRecord> to_date = RecordsToDate(state, view, survey);
+           std::vector<FileRecord> suspects = SuspectRecords(state, view, survey);
            executor_.Post([this,
                            target,
                            survey = std::move(survey),
                            then = std::move(then),
                            view = std::move(view),
-                           to_date = std::move(to_date)]() mutable {
+                           suspects = std::move(suspects)]() mutable {
              InLoop(target.id,
-                    [verdict = JudgeSurvey(fs_, target, survey, view, to_date),
+                    [verdict = JudgeSurvey(fs_, target, survey, view, suspects),
                      then = std::move(then)](state::State& now) mutable { then(now, verdict); });
            });
          });

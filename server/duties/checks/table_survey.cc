@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
+#include <absl/synchronization/mutex.h>
 #include <fmt/format.h>
 
 #include "server/state/table_check.h"
@@ -115,23 +117,33 @@ SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop,
-                                        Refusals* refusals) {
+                                        Refusals* refusals,
+                                        size_t threads) {
   TableSurvey survey;
-  absl::Status interrupted = absl::CancelledError("the survey was interrupted");
-  const auto visit = [&](const table::WalkedDirectory& dir) -> absl::Status {
-    if (stop()) return interrupted;
-    if (dir.level > 0 && absl::IsNotFound(dir.entries.status())) return absl::OkStatus();
-    if (refusals != nullptr && fs::IsRefusedRead(dir.entries.status())) {
-      refusals->directories.push_back(dir.path);
-      refusals->first.Update(dir.entries.status());
+  absl::Mutex mutex;
+  std::vector<std::string> children = {""};
+  for (size_t level = 0; level <= target.partition_levels; ++level) {
+    const std::vector<std::string> names = std::exchange(children, {});
+    const auto list = [&](size_t i) -> absl::Status {
+      if (stop()) return absl::CancelledError("the survey was interrupted");
+      const std::string path = PartitionDirectory(target.location, names[i]);
+      const auto entries = fs.List(path);
+      if (level > 0 && absl::IsNotFound(entries.status())) return absl::OkStatus();
+      const absl::MutexLock lock(&mutex);
+      if (refusals != nullptr && fs::IsRefusedRead(entries.status())) {
+        refusals->directories.push_back(path);
+        refusals->first.Update(entries.status());
+        return absl::OkStatus();
+      }
+      SKEP_RETURN_IF_ERROR(entries.status());
+      if (level == target.partition_levels) survey[names[i]] = SurveyDirectory(*entries);
+      for (const fs::DirEntry& entry : *entries) {
+        if (table::IsPartitionEntry(entry)) children.push_back(fs::JoinPath(names[i], entry.name));
+      }
       return absl::OkStatus();
-    }
-    if (dir.entries.ok() && dir.level == target.partition_levels)
-      survey[dir.partition] = SurveyDirectory(*dir.entries);
-    return dir.entries.status();
-  };
-  if (stop()) return interrupted;
-  SKEP_RETURN_IF_ERROR(table::WalkPartitions(fs, target.location, target.partition_levels, visit));
+    };
+    SKEP_RETURN_IF_ERROR(table::RunOnThreads(threads, names.size(), list));
+  }
   return survey;
 }
 
@@ -158,19 +170,29 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
-std::vector<FileRecord> RecordsToDate(const state::State& state,
-                                      const state::TableView& view,
-                                      const absl::StatusOr<TableSurvey>& survey) {
+std::vector<FileRecord> SuspectRecords(const state::State& state,
+                                       const state::TableView& view,
+                                       const absl::StatusOr<TableSurvey>& survey) {
   std::vector<FileRecord> records;
-  if (!survey.ok() || view.issued.early.empty()) return records;
-  const auto is_early = [first = view.issued.early.begin()->first](const acid::AcidDir& dir) {
-    return dir.name.max_write_id >= first;
-  };
+  const auto& [next, early] = view.issued;
+  if (!survey.ok() || next.is_none()) return records;
+  const int64_t first = early.empty() ? next.value() : early.begin()->first;
+  const auto is_suspect = [&](const acid::AcidDir& dir) { return dir.name.max_write_id >= first; };
   for (const auto& [partition, found] : *survey) {
-    if (std::ranges::any_of(found.listing.dirs, is_early))
+    if (std::ranges::any_of(found.listing.dirs, is_suspect))
       records.push_back(state.files().RecordOf(view.table.id, partition).value());
   }
   return records;
+}
+
+absl::Status CheckNoForeignWrite(fs::FileSystem& fs,
+                                 const TableSurvey& survey,
+                                 const state::TableView& view,
+                                 const std::vector<FileRecord>& suspects) {
+  return table::ForEachRequest(view.table.location, suspects.size(), [&](size_t i) {
+    return table::ForeignWriteCheck(fs, view.table, view.write_ids, suspects[i])
+        .Run(survey.at(suspects[i].partition).listing);
+  });
 }
 
 absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found) {
@@ -188,16 +210,13 @@ absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
                          const state::TableView& view,
-                         const std::vector<FileRecord>& to_date) {
+                         const std::vector<FileRecord>& suspects) {
   absl::Status error = survey.status();
   if (survey.ok()) {
     SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
     const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
     SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view, highest_txn));
-    error = table::ForEachRequest(view.table.location, to_date.size(), [&](size_t i) {
-      return table::ForeignWriteCheck(fs, view.table, view.write_ids, to_date[i])
-          .CheckEarlyIds(survey->at(to_date[i].partition).listing);
-    });
+    error = CheckNoForeignWrite(fs, *survey, view, suspects);
     if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
   } else if (!target.suspended_at) {
     return absl::OkStatus();  // a table that has passed once stays in service

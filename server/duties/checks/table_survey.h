@@ -42,7 +42,8 @@ struct Refusals {
 absl::StatusOr<TableSurvey> SurveyTable(fs::FileSystem& fs,
                                         const state::SweepTarget& target,
                                         const std::function<bool()>& stop,
-                                        Refusals* refusals = nullptr);
+                                        Refusals* refusals = nullptr,
+                                        size_t threads = 1);
 
 // The same for some partitions. One without a directory counts as empty.
 absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
@@ -53,21 +54,27 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
 
-// Those of the partitions that have a directory with an early write id.
-std::vector<FileRecord> RecordsToDate(const state::State& state,
-                                      const state::TableView& view,
-                                      const absl::StatusOr<TableSurvey>& survey);
+// Those of the partitions that have a directory with an early or unissued write id.
+std::vector<FileRecord> SuspectRecords(const state::State& state,
+                                       const state::TableView& view,
+                                       const absl::StatusOr<TableSurvey>& survey);
+
+// Runs a table::ForeignWriteCheck on each of those partitions.
+absl::Status CheckNoForeignWrite(fs::FileSystem& fs,
+                                 const TableSurvey& survey,
+                                 const state::TableView& view,
+                                 const std::vector<FileRecord>& suspects);
 
 // Confirms the result of a table::ForeignWriteCheck inside a command. Returns OK if it no longer
 // holds, and otherwise `found`.
 absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found);
 
 // Why the table must be suspended, or OK. An error with a CheckProgress only keeps a table that is
-// in service from being cleaned. `view` must be newer than `survey`, and as old as `to_date`.
+// in service from being cleaned. `view` must be newer than `survey`, and as old as `suspects`.
 absl::Status JudgeSurvey(fs::FileSystem& fs,
                          const state::SweepTarget& target,
                          const absl::StatusOr<TableSurvey>& survey,
                          const state::TableView& view,
-                         const std::vector<FileRecord>& to_date);
+                         const std::vector<FileRecord>& suspects);
 
 }  // namespace skep::duties

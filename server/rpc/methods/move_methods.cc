@@ -6,6 +6,7 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/table_wire.h"
+#include "server/duties/checks/copy_check.h"
 #include "server/duties/restore/move_notes.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/services.h"
@@ -78,8 +79,11 @@ absl::Status CheckDestinations(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status PrepareSwitch(const Dependencies& d, const state::RelocationPlan& plan) {
+absl::Status PrepareSwitch(const Dependencies& d,
+                           const state::RelocationPlan& plan,
+                           const duties::MoveChecker::Result& source_check) {
   SKEP_RETURN_IF_ERROR(CheckDestinations(d, plan, /*filled=*/true));
+  if (source_check) SKEP_RETURN_IF_ERROR(source_check());
   if (!IsTransactional(plan.table.kind)) return absl::OkStatus();
   for (const auto& [from, to] : plan.directories)
     SKEP_RETURN_IF_ERROR(duties::WriteMoveNote(d.fs, d.facts.warehouse_roots, plan.table.id, to));
@@ -94,6 +98,7 @@ absl::Status PlanMove(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
+  if (d.moves != nullptr && !plan.directories.empty()) d.moves->Begin(context.state, plan.table);
   v1::PlanMoveResponse response;
   wire::ToProto(plan.table, response.mutable_table());
   for (const auto& [from, to] : plan.directories) {
@@ -123,11 +128,14 @@ absl::Status MoveTable(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
+  duties::MoveChecker::Result source_check;
+  if (d.moves != nullptr && !plan.directories.empty())
+    source_check = d.moves->Take(context.state, plan.table, command.txn);
   const auto response = std::make_shared<v1::MoveTableResponse>();
   LookThenRun(
       d,
       context,
-      [&d, plan] { return PrepareSwitch(d, plan); },
+      [&d, plan, source_check] { return PrepareSwitch(d, plan, source_check); },
       [command, response](state::State& state, state::Now now, state::Unit& unit) {
         const absl::StatusOr<bool> moved = state.locations().Relocate(command, now, unit);
         response->set_moved(moved.value_or(false));

@@ -75,7 +75,8 @@ class Locations {
   std::vector<TableName> TablesOutside(const std::vector<std::string>& roots) const;
 
   // -- switching a table to a copy (relocation_commands.cc)
-  // Errors: kNoSuchTable, kLocationNotAllowed; kOperationNotAllowed if a copy would not be whole.
+  // Errors: kNoSuchTable, kLocationNotAllowed, kTableAheadOfStore; kOperationNotAllowed if a copy
+  // would not be whole.
   absl::StatusOr<RelocationPlan> PlanRelocation(const RelocateTable& command) const;
   // Returns false if the plan's version has changed.
   absl::StatusOr<bool> Relocate(const RelocateTable& command, Now now, Unit& unit);

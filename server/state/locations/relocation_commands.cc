@@ -96,6 +96,7 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   if (!table->moving_to.empty() || ProvisionalSince(suspension)) return suspension;
   RelocationPlan plan{*table};
   if (IsTransactional(table->kind) && !IsInside(table->location, command.from)) return plan;
+  if (ReasonOf(suspension) == ErrorReason::kTableAheadOfStore) return suspension;
   std::vector<std::string> locations = {table->location};
   for (const auto& [name, storage] : s.registry.Storage(table->id)) {
     if (storage.location.empty()) continue;

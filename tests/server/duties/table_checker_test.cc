@@ -1,5 +1,6 @@
 #include "server/duties/checks/table_checker.h"
 
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/duties/checks/copy_check.h"
 #include "server/duties/checks/sweeper.h"
 #include "server/state/table_check.h"
 #include "storage/fs/forwarding_file_system.h"
@@ -125,8 +127,8 @@ class DenyingFs final : public fs::ForwardingFileSystem {
  public:
   using ForwardingFileSystem::ForwardingFileSystem;
   std::set<std::string> denied;
-  int requests = 0;              // in partitions
-  std::chrono::minutes lead{0};  // of the storage's clock over the real one
+  std::atomic<int> requests = 0;  // in partitions
+  std::chrono::minutes lead{0};   // of the storage's clock over the real one
 
   absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override {
     absl::StatusOr<fs::FileInfo> info = ForwardingFileSystem::Stat(path);
@@ -397,6 +399,37 @@ TEST_F(QuietTableTest, AStalledSweeperDoesNotHideAForeignDelta) {
   Write(/*commits=*/false);
   Sweep();
   EXPECT_EQ(MetadataOf(Suspension())["path"], foreign);
+}
+
+TEST_F(QuietTableTest, AForeignDeltaIsFoundBeforeACopy) {
+  const RunInLoop run = [this](const auto& command) { return world_.port.Do(command); };
+  for (unsigned seed = 0; seed < 16; ++seed) {
+    SCOPED_TRACE(seed);
+    random_.seed(seed);
+    Sweeper sweeper = MakeSweeper(kStep);
+    sweeper.Start();
+    Wait(10);
+    const std::string partition = random_() % 3 == 0 ? "k=9" : "k=2";
+    const std::string foreign =
+        seed % 4 == 0 ? "" : WriteDelta(partition, world_.Table("p").next_write_id);
+    Wait(80);
+    world_.Stop(sweeper);
+    for (unsigned writes = random_() % 3; writes > 0; --writes) {
+      const TxnId txn = world_.Open();
+      WriteDelta("k=1", world_.Allocate(txn, "p"));
+      if (random_() % 2 == 0) {
+        EXPECT_THAT(world_.Commit(txn), IsOk());
+      } else {
+        world_.Abort(txn);
+      }
+    }
+    if (random_() % 2 == 0) fs_.denied = {world_.Dir("p", "k=3")};
+    const absl::Status found = CheckBeforeCopy(fs_, world_.Table("p"), run, [] { return false; });
+    EXPECT_EQ(MetadataOf(found)["path"], foreign);
+    EXPECT_EQ(Suspension(), found);
+    fs_.denied.clear();
+    std::filesystem::remove_all(foreign);
+  }
 }
 
 TEST_F(QuietTableTest, TheLastRunsTimeDoesNotReplaceThatOfTheStart) {
