@@ -1,10 +1,12 @@
 #include "server/thrift/directories.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include <fmt/format.h>
 
+#include "server/duties/checks/copy_check.h"
 #include "server/duties/table_move.h"
 #include "server/state/locations/locations.h"
 #include "server/thrift/object_tree.h"
@@ -119,7 +121,7 @@ std::string VacantDirectory(Caller& caller, Text wanted, Vacancy vacancy) {
 
 TableMove::TableMove(Caller& caller, const TableRow& table, Text wanted, int64_t max_copy)
     : caller_(caller),
-      table_(table.id),
+      table_(table),
       max_copy_(max_copy),
       origin_(table.location),
       location_(table.location) {
@@ -147,7 +149,7 @@ TableMove::~TableMove() {
 
 void TableMove::MoveTo(Text target) {
   absl::Status status = caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    return state.locations().BeginMove(table_, target, unit);
+    return state.locations().BeginMove(table_.id, target, unit);
   });
   if (!status.ok()) return LogKept(location_, MessageOf(status));
   // If the outcome cannot be told or stored, the table stays suspended until the next start.
@@ -169,14 +171,18 @@ absl::Status TableMove::CopyTo(Text target) {
   if (const absl::Status found = fs.Stat(target).status(); !absl::IsNotFound(found))
     return found.ok() ? absl::AlreadyExistsError(target + " exists") : found;
   SKEP_ASSIGN_OR_RETURN(const ObjectTree tree, ObjectTree::List(fs, source, max_copy_));
+  if (source == table_.location) {
+    const duties::RunInLoop run = std::bind_front(&Caller::Run, &caller_);
+    SKEP_RETURN_IF_ERROR(duties::CheckBeforeCopy(fs, table_, run, [] { return false; }));
+  }
   if (absl::Status copied = tree.Copy(source, target); !copied.ok()) {
     if (const absl::Status removed = tree.Remove(target); !removed.ok())
       LogKept(target, MessageOf(removed));
     return copied;
   }
   SKEP_RETURN_IF_ERROR(caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    state.locations().FinishMove(table_, true, unit);
-    state.locations().BeginMove(table_, source, unit).IgnoreError();
+    state.locations().FinishMove(table_.id, true, unit);
+    state.locations().BeginMove(table_.id, source, unit).IgnoreError();
     return absl::OkStatus();
   }));
   location_ = target;
@@ -185,7 +191,7 @@ absl::Status TableMove::CopyTo(Text target) {
 
 absl::Status TableMove::Finish(bool moved) {
   return caller_.Run([&](state::State& state, state::Now, state::Unit& unit) {
-    state.locations().FinishMove(table_, moved, unit);
+    state.locations().FinishMove(table_.id, moved, unit);
     return absl::OkStatus();
   });
 }

@@ -45,7 +45,7 @@ class TableMove {
   absl::Status Finish(bool moved);
 
   Caller& caller_;
-  const TableId table_;
+  const TableRow table_;  // as it was before the move
   const int64_t max_copy_;
   std::string origin_;
   std::string location_;

@@ -57,6 +57,14 @@ class S3Renames(FaultTest, CatalogTest):
         self.assertEqual((f"d.{self.directory(renamed)}", self.keys(renamed)), (name, list(range(12))))
         self.assertRegex((self.home / "log").read_text(), "directory_kept.*raise thrift.max_copy")
 
+    def test_the_write_of_another_system_is_not_copied(self):
+        name, renamed = self.table_with(1), self.new_name()
+        foreign = f"{self.uri(name)}/delta_0000002_0000002_0000"
+        self.warehouse.put(f"{foreign}/bucket_00000", b"rows")
+        self.rename(name, renamed)
+        self.assertEqual(self.directories(name, renamed), {name[2:]})
+        self.fails(f"{foreign} has write id 2", "sql", f"INSERT INTO {renamed} (k) VALUES (2)")
+
     def test_a_failed_copy_is_removed(self):
         name, renamed = self.table_with(1, 2), self.new_name()
         self.server.inject(f"PUT .*/{renamed[2:]}/delta_0000002.*/bucket", lambda _: s3_error(403, "AccessDenied"))
