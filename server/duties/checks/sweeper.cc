@@ -105,14 +105,16 @@ void Sweeper::Pass() {
       });
 }
 
-// Another system's write in a quiet partition is then recognized by its age.
+// Another system's write in a quiet partition is then recognized by its age. Hourly listings find
+// it as soon, and need no clocks.
 void Sweeper::ReadStorageClocks() {
   if (options_.watermarks == nullptr || visits_.empty() || clock_.MonoNow() < clocks_due_)
     return VisitNext();
   clocks_due_ = clock_.MonoNow() + std::chrono::hours(1);
+  std::map<std::string, Timestamp> times;
+  if (!ListsHourly()) times = options_.watermarks->ReadStorageClocks();
   AskStatus(
-      [times = options_.watermarks->ReadStorageClocks()](
-          state::State& state, state::Now now, state::Unit& unit) {
+      [times](state::State& state, state::Now now, state::Unit& unit) {
         state.files().SetStorageTimes(times, now, unit);
         return absl::OkStatus();
       },

@@ -65,6 +65,7 @@ class Sweeper final : public Duty {
   void Pass() override;
   void ChooseVisits(const std::vector<state::SweepTarget>& targets,
                     std::map<TableId, std::set<std::string>> used);
+  bool ListsHourly() const { return options_.quiet_interval <= std::chrono::hours(1); }
   void ReadStorageClocks();
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
@@ -90,7 +91,8 @@ class Sweeper final : public Duty {
   const Options options_;
 
   std::map<TableId, Visit> visits_;
-  MonoTime clocks_due_ = clock_.MonoNow() + std::chrono::minutes(5);  // not during a busy start
+  // The clocks are not read during a busy start.
+  MonoTime clocks_due_ = clock_.MonoNow() + std::chrono::minutes(ListsHourly() ? 0 : 5);
   std::optional<CommitSeq> seen_;           // the visits know of all use up to this
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<std::pair<state::SweepTarget, SweepSchedule::Scope>> due_;  // in the running pass

@@ -143,6 +143,10 @@ bool Watermarks::Agrees(const TableRow& table, TxnId highest_txn) const {
   return txn && *txn <= highest_txn.value() && fs_.Stat(table.location).ok();
 }
 
+std::chrono::milliseconds Watermarks::Uptime() const {
+  return std::chrono::floor<std::chrono::milliseconds>(clock_.MonoNow() - options_.started);
+}
+
 std::optional<Timestamp> Watermarks::ReadStorageClock(const std::string& root) {
   // Some storage, such as S3, keeps whole seconds.
   clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
@@ -157,8 +161,14 @@ std::map<std::string, Timestamp> Watermarks::ReadStorageClocks() {
   // The machines that set the times of files need not agree exactly.
   constexpr std::chrono::minutes kClockSkew{5};
   std::map<std::string, Timestamp> times = {{"", clock_.Now() - kClockSkew}};
-  for (const std::string& root : options_.roots)
-    times[root] = ReadStorageClock(root).value_or(clock_.Now()) - kClockSkew;
+  for (const std::string& root : options_.roots) {
+    const std::optional<Timestamp> read = ReadStorageClock(root);
+    const absl::MutexLock lock(&mutex_);
+    if (read) storage_started_[root] = *read - Uptime();
+    const auto known = storage_started_.find(root);
+    times[root] =
+        known == storage_started_.end() ? times[""] : known->second + Uptime() - kClockSkew;
+  }
   return times;
 }
 
@@ -170,9 +180,7 @@ std::optional<Timestamp> Watermarks::Admit(const TableRow& table, TxnId highest_
 std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlisted(const TableRow& table) {
   if (!IsTransactional(table.kind) || IsReplica(table)) return [](state::State&, state::Unit&) {};
   // A server that may not list the storage may be unable to write to it too.
-  const Timestamp started = clock_.Now() - std::chrono::floor<std::chrono::milliseconds>(
-                                               clock_.MonoNow() - options_.started);
-  const Timestamp since = ReadStorageClock(RootOf(table)).value_or(started);
+  const Timestamp since = ReadStorageClock(RootOf(table)).value_or(clock_.Now() - Uptime());
   return [id = table.id, since](state::State& state, state::Unit& unit) {
     if (const TableRow* const row = state.catalog().FindTable(id))
       state.files().NoteEarlyWriteId(id, row->next_write_id, since, unit);

@@ -55,7 +55,8 @@ class Watermarks {
   // For a table whose check passes although it has left out a directory. Reads the storage's clock,
   // and returns what the loop must run before the table goes into service.
   std::function<void(state::State&, state::Unit&)> AdmitUnlisted(const TableRow& table);
-  // As state::Files::SetStorageTimes takes them.
+  // As state::Files::SetStorageTimes takes them. A clock that cannot be read goes on from its last
+  // reading, and the server's own stands in for one that has never been read.
   std::map<std::string, Timestamp> ReadStorageClocks();
   // Waits at most `limit` for the files to be written.
   void Flush(std::chrono::milliseconds limit);
@@ -65,6 +66,7 @@ class Watermarks {
   std::string RootOf(const TableRow& table) const;
   std::string PathOf(const TableRow& table) const;
   std::string PathIn(const std::string& root, std::string_view suffix) const;
+  std::chrono::milliseconds Uptime() const;
   // Writes a file to learn the time. Unset if that fails.
   std::optional<Timestamp> ReadStorageClock(const std::string& root);
   bool Agrees(const TableRow& table, TxnId highest_txn) const;
@@ -86,6 +88,8 @@ class Watermarks {
   std::atomic<int> clock_reads_ = 0;
   absl::Mutex mutex_;
   std::map<std::string, std::string> pending_ ABSL_GUARDED_BY(mutex_);  // contents by path
+  // When the server started, by the last reading of each root's clock.
+  std::map<std::string, Timestamp> storage_started_ ABSL_GUARDED_BY(mutex_);
   bool idle_ ABSL_GUARDED_BY(mutex_) = true;
   bool failing_ = false;  // used on the executor
 };

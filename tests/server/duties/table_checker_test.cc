@@ -214,6 +214,7 @@ class ProvisionalTableTest : public TableCheckerTest {
   Sweeper MakeSweeper(std::chrono::milliseconds interval = std::chrono::seconds(5)) {
     return {{.interval = interval,
              .aborted_retention = std::chrono::days(7),
+             .quiet_interval = quiet_interval_,
              .watermarks = &checks_->watermarks},
             world_.port,
             world_.executor,
@@ -235,6 +236,7 @@ class ProvisionalTableTest : public TableCheckerTest {
     Watermarks watermarks;
     TableChecker checker;
   };
+  std::chrono::hours quiet_interval_ = std::chrono::days(7);
   DenyingFs fs_{world_.fs};
   std::optional<Checks> checks_;
 };
@@ -430,6 +432,28 @@ TEST_F(QuietTableTest, AForeignDeltaIsFoundBeforeACopy) {
     fs_.denied.clear();
     std::filesystem::remove_all(foreign);
   }
+}
+
+TEST_F(QuietTableTest, AClockThatCannotBeReadGoesOnFromItsLastReading) {
+  const auto read = [&] { return checks_->watermarks.ReadStorageClocks().at(world_.Warehouse()); };
+  const Timestamp first = read();
+  Wait(60);
+  fs_.denied = {world_.Warehouse()};
+  EXPECT_EQ(read(), first + std::chrono::hours(1));
+}
+
+TEST_F(QuietTableTest, HourlyListingsJudgeNoWriteByItsAge) {
+  for (const int hours : {24, 1}) {
+    quiet_interval_ = std::chrono::hours(hours);
+    Sweeper sweeper = MakeSweeper(kStep);
+    sweeper.Start();
+    Wait(10);
+    world_.Stop(sweeper);
+  }
+  Wait(70);
+  world_.InsertOne("p", "k=1");  // with a clock that is behind
+  Sweep();
+  EXPECT_THAT(Suspension(), IsOk());
 }
 
 TEST_F(QuietTableTest, TheLastRunsTimeDoesNotReplaceThatOfTheStart) {
