@@ -195,7 +195,10 @@ ExitCode Daemon::Serve(absl::Status* status) {
   trash_ =
       std::make_unique<duties::TrashKeeper>(trash, *port_, ExecutorFor("cleaner"), clock_, fs_);
   moves_ = std::make_unique<duties::MoveChecker>(
-      std::bind_front(&loop::LoopPort::RunAndWait, &server_->port()), ExecutorFor("moves"), fs_);
+      std::bind_front(&loop::LoopPort::RunAndWait, &server_->port()),
+      *watermarks_,
+      ExecutorFor("moves", duties::MoveChecker::kThreads),
+      fs_);
   restore_report_ = backend_.UnreviewedRestore();
   DescribeSettings()();
   const auto hand_over = [this](const std::string& successor) {

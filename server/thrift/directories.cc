@@ -173,7 +173,7 @@ absl::Status TableMove::CopyTo(Text target) {
   SKEP_ASSIGN_OR_RETURN(const ObjectTree tree, ObjectTree::List(fs, source, max_copy_));
   if (source == table_.location) {
     const duties::RunInLoop run = std::bind_front(&Caller::Run, &caller_);
-    SKEP_RETURN_IF_ERROR(duties::CheckBeforeCopy(fs, table_, run, [] { return false; }));
+    SKEP_RETURN_IF_ERROR(duties::CheckBeforeCopy(fs, table_, run, [] { return false; }).status());
   }
   if (absl::Status copied = tree.Copy(source, target); !copied.ok()) {
     if (const absl::Status removed = tree.Remove(target); !removed.ok())

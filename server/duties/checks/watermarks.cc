@@ -12,12 +12,16 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/replica_source.h"
 
 namespace skep::duties {
 namespace {
+
+// Some storage, such as S3, keeps whole seconds.
+constexpr std::chrono::seconds kFileTimeStep{1};
 
 // The highest transaction id and a newline follow.
 std::string WatermarkPrefix(const TableRow& table) {
@@ -148,8 +152,7 @@ std::chrono::milliseconds Watermarks::Uptime() const {
 }
 
 std::optional<Timestamp> Watermarks::ReadStorageClock(const std::string& root) {
-  // Some storage, such as S3, keeps whole seconds.
-  clock_.SleepUntil(options_.started + std::chrono::seconds(1), {});
+  clock_.SleepUntil(options_.started + kFileTimeStep, {});
   const std::string probe = PathIn(root, fmt::format(".clock{}", clock_reads_++));
   if (probe.empty() || !ReplaceWatermark(fs_, probe, "\n").ok()) return std::nullopt;
   const absl::StatusOr<fs::FileInfo> written = fs_.Stat(probe);
@@ -185,6 +188,12 @@ std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlisted(const
     if (const TableRow* const row = state.catalog().FindTable(id))
       state.files().NoteEarlyWriteId(id, row->next_write_id, since, unit);
   };
+}
+
+std::function<void(state::State&, state::Unit&)> Watermarks::AdmitUnlistedCopy(
+    const TableRow& table) {
+  if (fs::IsObjectStore(table.location)) clock_.SleepUntil(clock_.MonoNow() + kFileTimeStep, {});
+  return AdmitUnlisted(table);
 }
 
 void Watermarks::Flush(std::chrono::milliseconds limit) {

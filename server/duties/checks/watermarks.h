@@ -55,6 +55,8 @@ class Watermarks {
   // For a table whose check passes although it has left out a directory. Reads the storage's clock,
   // and returns what the loop must run before the table goes into service.
   std::function<void(state::State&, state::Unit&)> AdmitUnlisted(const TableRow& table);
+  // The same for a table whose files have just been copied to its location.
+  std::function<void(state::State&, state::Unit&)> AdmitUnlistedCopy(const TableRow& table);
   // As state::Files::SetStorageTimes takes them. A clock that cannot be read goes on from its last
   // reading, and the server's own stands in for one that has never been read.
   std::map<std::string, Timestamp> ReadStorageClocks();

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -79,11 +81,29 @@ absl::Status CheckDestinations(const Dependencies& d,
   return absl::OkStatus();
 }
 
+bool ChecksSource(const Dependencies& d, const state::RelocationPlan& plan) {
+  return d.moves != nullptr && IsTransactional(plan.table.kind) && !plan.directories.empty();
+}
+
+// What waits for the check of the source. It does so briefly, because the client retries.
+std::function<absl::Status()> BeginSourceCheck(const Dependencies& d,
+                                               const state::RelocationPlan& plan,
+                                               TxnId mover,
+                                               Context& context) {
+  if (!ChecksSource(d, plan)) return absl::OkStatus;
+  const auto limit = std::min<std::chrono::nanoseconds>(
+      std::chrono::seconds(1), (context.call.call.deadline() - context.now.mono) / 2);
+  const auto check = d.moves->Begin(context.state, plan.table, mover);
+  return [&d, check, copy = plan.directories.front().to, limit] {
+    return d.moves->Await(*check, copy, limit);
+  };
+}
+
 absl::Status PrepareSwitch(const Dependencies& d,
                            const state::RelocationPlan& plan,
-                           const duties::MoveChecker::Result& source_check) {
+                           const std::function<absl::Status()>& source_check) {
+  SKEP_RETURN_IF_ERROR(source_check());
   SKEP_RETURN_IF_ERROR(CheckDestinations(d, plan, /*filled=*/true));
-  if (source_check) SKEP_RETURN_IF_ERROR(source_check());
   if (!IsTransactional(plan.table.kind)) return absl::OkStatus();
   for (const auto& [from, to] : plan.directories)
     SKEP_RETURN_IF_ERROR(duties::WriteMoveNote(d.fs, d.facts.warehouse_roots, plan.table.id, to));
@@ -98,7 +118,7 @@ absl::Status PlanMove(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
-  if (d.moves != nullptr && !plan.directories.empty()) d.moves->Begin(context.state, plan.table);
+  if (ChecksSource(d, plan)) d.moves->BeginIfLocked(context.state, plan.table);
   v1::PlanMoveResponse response;
   wire::ToProto(plan.table, response.mutable_table());
   for (const auto& [from, to] : plan.directories) {
@@ -128,9 +148,7 @@ absl::Status MoveTable(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
-  duties::MoveChecker::Result source_check;
-  if (d.moves != nullptr && !plan.directories.empty())
-    source_check = d.moves->Take(context.state, plan.table, command.txn);
+  const auto source_check = BeginSourceCheck(d, plan, command.txn, context);
   const auto response = std::make_shared<v1::MoveTableResponse>();
   LookThenRun(
       d,

@@ -331,6 +331,7 @@ class QuietTableTest : public ProvisionalTableTest {
 
   static constexpr std::chrono::minutes kStep{10};
   std::mt19937 random_;
+  RunInLoop run_ = [this](const auto& command) { return world_.port.Do(command); };
 };
 
 TEST_F(QuietTableTest, AForeignDeltaIsNotTakenForALaterWriteWithItsId) {
@@ -404,7 +405,6 @@ TEST_F(QuietTableTest, AStalledSweeperDoesNotHideAForeignDelta) {
 }
 
 TEST_F(QuietTableTest, AForeignDeltaIsFoundBeforeACopy) {
-  const RunInLoop run = [this](const auto& command) { return world_.port.Do(command); };
   for (unsigned seed = 0; seed < 16; ++seed) {
     SCOPED_TRACE(seed);
     random_.seed(seed);
@@ -426,12 +426,39 @@ TEST_F(QuietTableTest, AForeignDeltaIsFoundBeforeACopy) {
       }
     }
     if (random_() % 2 == 0) fs_.denied = {world_.Dir("p", "k=3")};
-    const absl::Status found = CheckBeforeCopy(fs_, world_.Table("p"), run, [] { return false; });
+    const absl::Status found =
+        CheckBeforeCopy(fs_, world_.Table("p"), run_, [] { return false; }).status();
     EXPECT_EQ(MetadataOf(found)["path"], foreign);
     EXPECT_EQ(Suspension(), found);
     fs_.denied.clear();
     std::filesystem::remove_all(foreign);
   }
+}
+
+TEST_F(QuietTableTest, AMoveIsToldToWaitAndItsRetriesShareOneListing) {
+  MoveChecker moves(run_, checks_->watermarks, checks_->executor, fs_);
+  const auto attempt = [&, mover = world_.Open()] {
+    return moves.Await(*moves.Begin(state(), world_.Table("p"), mover), world_.Dir("p", ""), {});
+  };
+  EXPECT_THAT(attempt(), HasReason(ErrorReason::kStoreBusy));
+  EXPECT_THAT(MessageOf(attempt()), ::testing::HasSubstr("--timeout"));
+  FinishCheck();
+  EXPECT_THAT(attempt(), IsOk());
+  EXPECT_EQ(fs_.requests, 3);
+}
+
+TEST_F(QuietTableTest, TheCopyOfAnUnlistedDeltaIsOlderThanItsWriteId) {
+  MoveChecker moves(run_, checks_->watermarks, checks_->executor, fs_);
+  fs_.denied = {world_.Dir("p", "k=2")};
+  const auto check = moves.Begin(state(), world_.Table("p"), world_.Open());
+  FinishCheck();
+  const std::string copied = WriteDelta("k=2", world_.Table("p").next_write_id);
+  AwaitLaterFileTimes();
+  ASSERT_THAT(moves.Await(*check, world_.Dir("p", ""), {}), IsOk());
+  fs_.denied.clear();
+  Write(/*commits=*/false);
+  Sweep();
+  EXPECT_EQ(MetadataOf(Suspension())["path"], copied);
 }
 
 TEST_F(QuietTableTest, AClockThatCannotBeReadGoesOnFromItsLastReading) {
