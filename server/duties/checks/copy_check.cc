@@ -27,7 +27,7 @@ absl::StatusOr<bool> CheckBeforeCopy(fs::FileSystem& fs,
   Refusals refusals;
   const absl::StatusOr<TableSurvey> survey = SurveyTable(fs, target, stop, &refusals, kListings);
   if (absl::IsNotFound(survey.status())) return true;
-  SKEP_RETURN_IF_ERROR(survey.status());
+  SKEP_RETURN_IF_ERROR(Annotate(survey.status(), "skepd cannot list the table"));
   state::TableView view;
   std::vector<FileRecord> suspects;
   SKEP_RETURN_IF_ERROR(run([&](state::State& state, state::Now, state::Unit&) -> absl::Status {
@@ -82,8 +82,7 @@ absl::Status MoveChecker::Await(const Check& check,
   TableRow table = check.table;
   if (!check.ended.WaitForNotificationWithTimeout(absl::FromChrono(limit)) || cancelled_) {
     const std::string message = fmt::format(
-        "{} cannot be moved until the server has listed {}; run the move again with a longer "
-        "--timeout",
+        "{} cannot be moved until the server has listed {}; try again with a longer --timeout",
         table.name.ToString(),
         Printable(table.location));
     return MarkUnchecked(
