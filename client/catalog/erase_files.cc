@@ -16,8 +16,10 @@
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/trash/set_aside.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/model/ownership.h"
+#include "storage/model/remedy.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::client {
@@ -126,8 +128,9 @@ class FileEraser {
         // The cleaner tries again only after minutes.
         if (status->state == State::kReadyForCleaning) return status->error;
         if (attempts.count >= kMostAttempts)
-          return status->error.empty() ? "no compaction replaces it; move it out of the warehouse"
-                                       : status->error;
+          return status->error.empty()
+                     ? "no compaction replaces it; run `" + RepairCommand(name_, partition) + "`"
+                     : status->error;
       }
     }
     SKEP_ASSIGN_OR_RETURN(
@@ -211,6 +214,8 @@ class FileEraser {
       }
       if (std::ranges::count(*dir.entries, acid::kTrashDir, &fs::DirEntry::name) == 0)
         return absl::OkStatus();
+      if (fs_.Stat(compact::SetAsideRoot(dir.path)).ok())
+        set_aside_.insert(compact::SetAsideRoot(dir.path));
       SKEP_ASSIGN_OR_RETURN(const auto batches, compact::ListTrash(fs_, dir.path));
       for (const compact::TrashBatch& batch : batches) {
         if (is_due(batch)) paths.push_back(batch.PathIn(dir.path));
@@ -240,6 +245,21 @@ class FileEraser {
     return AwaitSweeper(erasure);
   }
 
+  // The daemon keeps the trash of a damaged partition, which may have the last good copy.
+  absl::Status CheckNotDamaged(const std::string& waiting) {
+    const std::string above =
+        waiting.substr(0, waiting.find(acid::kTrashDir)).substr(table_.location.size() + 1);
+    const std::string partition = fs::ParentPath(above + "x");
+    auto request = AboutTable<v1::CheckFilesRequest>();
+    request.add_partitions(partition);
+    const auto found = session_.impl().Call(std::move(request));
+    if (!found.ok() || found->problems().empty()) return absl::OkStatus();
+    return MakeError(
+        ErrorReason::kCorruptFile,
+        found->problems(0).message() + ", and then erase again",
+        {{"path", found->problems(0).path()}, {kRemedyKey, RepairCommand(name_, partition)}});
+  }
+
   absl::Status AwaitSweeper(const v1::EraseHistoryResponse& erasure) {
     const auto is_due = [&](const compact::TrashBatch& batch) {
       return batch.time <= wire::FromProto(erasure.erase_time()) ||
@@ -248,6 +268,7 @@ class FileEraser {
     while (true) {
       SKEP_ASSIGN_OR_RETURN(const auto left, ListHidden(is_due));
       if (left.empty()) return absl::OkStatus();
+      SKEP_RETURN_IF_ERROR(CheckNotDamaged(left.back()));
       std::vector<std::string> readers;
       for (const int64_t id : erasure.reader_txn_ids()) {
         v1::GetTransactionRequest request;
@@ -264,14 +285,19 @@ class FileEraser {
   }
 
   absl::Status FindUnreadFiles() {
+    for (const std::string& path : set_aside_)
+      result_.remaining.push_back(
+          Printable(path) + ": these files were set aside; delete them if they may hold such rows");
     SKEP_ASSIGN_OR_RETURN(const auto txn, session_.Begin({.mode = TransactionMode::kReadOnly}));
-    const auto note = [this](const std::string& warning) {
-      // Ingesting the file, as a reader is advised, could undo the erasure.
-      result_.remaining.push_back(warning.substr(0, warning.rfind(". ")) +
-                                  "; move it out of the warehouse");
+    // Ingesting the file, as a reader is advised, could undo the erasure.
+    const auto note = [this](const table::UnreadFile& file) {
+      result_.remaining.push_back(Printable(file.path) + " is not read: it " + file.reason +
+                                  "; delete it if it may hold such rows");
     };
-    SKEP_ASSIGN_OR_RETURN(const auto scan,
-                          SnapshotScan::Open(txn->core(), fs_, name_, {.on_warning = note}));
+    SKEP_ASSIGN_OR_RETURN(
+        const auto scan,
+        SnapshotScan::Open(
+            txn->core(), fs_, name_, {.on_warning = [](const std::string&) {}, .on_stray = note}));
     if (scan->table().id != table_.id || scan->table().location != table_.location)
       result_.remaining.push_back(table_.location + ": the table was replaced or moved meanwhile");
     SKEP_RETURN_IF_ERROR(
@@ -296,6 +322,7 @@ class FileEraser {
   std::map<std::string, Attempts> attempts_;         // by partition
   std::set<std::string> kept_by_source_;             // directories of a replica
   std::set<Timestamp, std::greater<>> batch_times_;  // in the trash before the erasure
+  std::set<std::string> set_aside_;
   ErasedFiles result_;
 };
 

@@ -27,7 +27,6 @@
 #include "storage/model/file_ownership.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/record/file_verifier.h"
-#include "storage/table/record/foreign_writes.h"
 
 namespace skep::client {
 namespace {
@@ -186,7 +185,7 @@ class TableMover {
 
   absl::StatusOr<bool> VerifyAndSwitch() {
     SKEP_RETURN_IF_ERROR(CompareWithRecords());
-    SKEP_RETURN_IF_ERROR(source_missing_ ? CheckRestOfCopy() : CheckNoForeignWrite());
+    if (source_missing_) SKEP_RETURN_IF_ERROR(CheckRestOfCopy());
     SKEP_RETURN_IF_ERROR(CompareWithOwnChecksums());
     SKEP_RETURN_IF_ERROR(CheckDestinations());
     // A claim that outlived the switch would let a move on a restored store delete later writes.
@@ -257,55 +256,6 @@ class TableMover {
         return Refuse(Printable(copy) + " is missing or too short, and " +
                       Printable(table_.location) + " is not there to copy it from");
       }
-    }
-    return absl::OkStatus();
-  }
-
-  bool IsRecordedDirectory(const std::string& path) const {
-    const auto file = recorded_.lower_bound(path + "/");
-    return recorded_directories_.contains(path) ||
-           (file != recorded_.end() && file->first.starts_with(path + "/"));
-  }
-
-  // The bases and deltas that no record has, by partition, whether the table has that or not.
-  std::map<std::string, acid::Listing> UnrecordedDirectories(size_t partition_levels) const {
-    const auto is_partition = [](const std::string& name) {
-      return table::IsPartitionEntry({name, fs::EntryKind::kDirectory});
-    };
-    std::map<std::string, acid::Listing> found;
-    std::string previous;
-    for (const auto& [path, file] : mirrors_.begin()->second.files()) {
-      const std::vector<std::string_view> parts = SplitText(path, '/');
-      if (parts.size() < partition_levels + 2) continue;
-      const auto levels = std::span(parts).first(partition_levels);
-      const std::vector<std::string> above(levels.begin(), levels.end());
-      const auto name = acid::ParseDirName(parts[partition_levels]).value_or(std::nullopt);
-      if (!name || !std::ranges::all_of(above, is_partition)) continue;
-      const std::string partition = JoinText(above, "/");
-      const std::string dir = partition.empty() ? name->name : partition + "/" + name->name;
-      if (std::exchange(previous, dir) != dir && !IsRecordedDirectory(dir))
-        found[partition].dirs.push_back({.name = *name});
-    }
-    return found;
-  }
-
-  // A copy has new times, so only the source shows which directory is older than its write id.
-  // The server checks that too, but not in the directories that only clients may read.
-  absl::Status CheckNoForeignWrite() {
-    if (!IsTransactional(table_.kind)) return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const TableRow row, wire::FromProto(plan_.table()));
-    // Newer than the listing, so it knows of a writer without a lock.
-    SKEP_ASSIGN_OR_RETURN(const auto records, txn_->core()->GetFiles(table_.id, {""}));
-    if (records.empty()) return Refuse("the server keeps no record of its files");
-    const WriteIdSnapshot none_committed;
-    for (const auto& [partition, listing] :
-         UnrecordedDirectories(row.schema.partition_columns.size())) {
-      const FileRecord record{.partition = partition, .issued = records.front().issued};
-      const absl::Status found =
-          table::ForeignWriteCheck(fs_, row, none_committed, record).Run(listing);
-      if (ReasonOf(found) == ErrorReason::kTableAheadOfStore)
-        txn_->core()->ReportDamage(table_.name, partition);
-      SKEP_RETURN_IF_ERROR(found);
     }
     return absl::OkStatus();
   }

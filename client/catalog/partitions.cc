@@ -151,8 +151,8 @@ absl::StatusOr<std::string> CheckNewPartition(fs::FileSystem& fs,
                         table::MayHoldData(fs, table.location, {name, fs::EntryKind::kDirectory}));
   if (!has_data) return name;
   return MakeError(ErrorReason::kAlreadyExists,
-                   Printable(PartitionDirectory(table.location, name)) +
-                       " holds files; move it out of the table. " + table::kAdviceOnOutsideFiles,
+                   Printable(PartitionDirectory(table.location, name)) + " holds files already. " +
+                       table::kAdviceOnOutsideFiles,
                    {{"name", name}});
 }
 

@@ -47,6 +47,7 @@ absl::StatusOr<int> RunCommand(Run& run, const HandOver& options);
 absl::StatusOr<int> RunCommand(Run& run, const CreateToken& options);
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options);
 absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options);
+absl::StatusOr<int> RunCommand(Run& run, const Repair& options);
 absl::StatusOr<int> RunCommand(Run& run, const AcceptWarehouse& options);
 absl::StatusOr<int> RunCommand(Run& run, const Move& options);
 absl::StatusOr<int> RunCommand(Run& run, const Erase& options);

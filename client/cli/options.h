@@ -48,7 +48,16 @@ struct HandOver {
   std::string successor;  // empty: the first standby
 };
 struct Doctor {
-  bool all = false;
+  bool all = false;  // without effect
+  bool quick = false;
+};
+struct Repair {
+  std::string target;  // DB.TABLE[/PARTITION]
+  std::vector<std::string> from;
+  std::string committed;
+  std::string aborted;
+  bool accept_loss = false;
+  bool strays = false;
 };
 struct AcceptFiles {
   std::string target;  // DB.TABLE[/PARTITION]
@@ -372,6 +381,7 @@ using Command = std::variant<Status,
                              HandOver,
                              Doctor,
                              AcceptFiles,
+                             Repair,
                              AcceptWarehouse,
                              Move,
                              Erase,

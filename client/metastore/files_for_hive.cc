@@ -16,6 +16,7 @@
 #include "storage/compact/checks/missed_inputs.h"
 #include "storage/fs/location.h"
 #include "storage/model/known_properties.h"
+#include "storage/model/remedy.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/sources.h"
 
@@ -149,9 +150,10 @@ absl::StatusOr<std::string> FilesForHive::PreparePartition(const std::string& pa
     const std::string path = fs::JoinPath(directory, dir->name);
     if (judged.verdict == acid::Verdict::kInvisible) {
       if (only_checks() && MayBeUnderWay(*dir)) continue;
-      return CannotMove(table_.name,
-                        Printable(path) + " is not committed here (" + judged.because +
-                            "); move it out of the warehouse");
+      return WithRemedy(
+          CannotMove(table_.name,
+                     Printable(path) + " is not committed here (" + judged.because + ")"),
+          RepairCommand(table_.name));
     }
     if (judged.verdict == acid::Verdict::kChosen && acid::IsStreamingDelta(*dir) &&
         write_ids_.ids.aborted.CountWithin(dir->min_write_id, dir->max_write_id) > 0)

@@ -18,6 +18,7 @@
 #include "storage/base/transformed.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 #include "storage/table/for_each.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/sources.h"
@@ -103,21 +104,17 @@ std::string HiveTable::FindLateWrite() const {
   const ValidIds& ids = write_ids.ids;
   const int64_t first = fenced_write_id.value_or(ids.high) + 1;
   if (first > ids.high) return "";
-  std::string text = fmt::format(
-      "Hive has given out write ids from {} on since the promotion, and Skep does not have those "
-      "writes; stop that client, and look for its files with `skepctl show deltas {}`",
-      first,
-      catalog.row.name.ToString());
   IdSet late;
   late.AddRange(first, ids.high);
   const IdSet uncommitted = ids.aborted.With(IdSet::Of(ids.open)).Intersect(late);
-  if (uncommitted.empty()) return text;
-  const auto range_text = [](const IdSet::Interval& range) {
-    return range.first == range.last ? std::to_string(range.first)
-                                     : fmt::format("{}-{}", range.first, range.last);
-  };
-  return text + ". Do not accept those of the aborted or open ids " +
-         JoinText(uncommitted.intervals(), ",", range_text);
+  const IdSet committed = late.Without(uncommitted);
+  return fmt::format(
+      "Hive has given out write ids from {} on since the promotion; stop that client, and take "
+      "over what it has committed with `{}{}{}`",
+      first,
+      RepairCommand(catalog.row.name),
+      committed.empty() ? "" : " --committed " + FormatRanges(committed),
+      uncommitted.empty() ? "" : " --aborted " + FormatRanges(uncommitted));
 }
 
 bool HiveSnapshot::IsUnfollowable(const absl::Status& error) {

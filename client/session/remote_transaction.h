@@ -93,13 +93,18 @@ class RemoteTransaction final : public TransactionCore {
       std::optional<int64_t> since,
       const std::vector<std::string>& partitions) override;
   absl::StatusOr<std::vector<RootMarker>> ListRootMarkers() override;
-  void ReportDamage(const TableName& table, const std::string& partition) override;
+  void ReportDamage(const TableName& table,
+                    const std::string& partition,
+                    const std::string& suspect) override;
   void RequireCurrentRows(const TableName& name) override;
   absl::Status NoteRead(const TableInfo& table,
                         const std::vector<std::string>& partitions) override;
   absl::StatusOr<std::string> GetUser() override;
   void LockByPartition(const TableName& name, bool on) override;
   absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
+  absl::Status CheckFirstWrite(const WriteStatement& statement,
+                               const std::vector<std::string>& partitions,
+                               const PartitionCheck& check) override;
   absl::Status DeclarePartitions(const WriteStatement& statement,
                                  const std::vector<std::string>& partitions) override;
   absl::Status EndWrite(const WriteStatement& statement, Wrote wrote) override;
@@ -175,6 +180,9 @@ class RemoteTransaction final : public TransactionCore {
   bool fused_ = false;
   bool server_checks_reads_ = false;
   bool notes_reads_ = false;
+
+  absl::Mutex checking_;  // held during I/O; taken before mutex_
+  std::set<std::pair<TableId, std::string>> checked_partitions_ ABSL_GUARDED_BY(checking_);
 
   mutable absl::Mutex mutex_;
   Phase phase_ ABSL_GUARDED_BY(mutex_) = Phase::kOpen;

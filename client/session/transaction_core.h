@@ -102,7 +102,10 @@ class TransactionCore {
   virtual absl::StatusOr<std::vector<FileRecord>> GetFiles(
       TableId table, const std::vector<std::string>& partitions) = 0;
   // Has the server verify a partition that could not be read, so that it raises its alert.
-  virtual void ReportDamage(const TableName& table, const std::string& partition) = 0;
+  // `suspect` is a file to read whole, relative to the table, or empty.
+  virtual void ReportDamage(const TableName& table,
+                            const std::string& partition,
+                            const std::string& suspect) = 0;
 
   // The table's history as of now, whatever the snapshot. Errors: NOT_ENOUGH_HISTORY. The list has
   // the retained versions from `first` to `last`.
@@ -151,6 +154,15 @@ class TransactionCore {
   // is refused while one is open. Errors: OPERATION_NOT_ALLOWED (read-only transaction, external
   // table, update or delete of an insert-only table), NO_SUCH_TABLE.
   virtual absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) = 0;
+  // Runs `check` on those of the partitions that the transaction has not passed to this call
+  // before, one call at a time. If that finds another system's directory with the statement's write
+  // id, the server is told, so that an abort spares it.
+  using PartitionCheck = std::function<absl::Status(const std::vector<std::string>&)>;
+  virtual absl::Status CheckFirstWrite(const WriteStatement& /*statement*/,
+                                       const std::vector<std::string>& /*partitions*/,
+                                       const PartitionCheck& /*check*/) {
+    return absl::OkStatus();
+  }
   // Records partitions on the server before their first file is created, so that a dead writer's
   // rest is found; repeats cost nothing. Canonical names; not for tables without partitions.
   virtual absl::Status DeclarePartitions(const WriteStatement& statement,

@@ -188,10 +188,14 @@ absl::StatusOr<std::vector<RootMarker>> RemoteTransaction::ListRootMarkers() {
   return markers;
 }
 
-void RemoteTransaction::ReportDamage(const TableName& table, const std::string& partition) {
+void RemoteTransaction::ReportDamage(const TableName& table,
+                                     const std::string& partition,
+                                     const std::string& suspect) {
   v1::CheckFilesRequest request;
   wire::ToProto(table, request.mutable_table());
   request.set_partition(partition);
+  request.set_as_reader(true);
+  if (!suspect.empty()) request.add_suspect_files(suspect);
   Call(std::move(request)).IgnoreError();
 }
 

@@ -125,6 +125,30 @@ absl::StatusOr<WriteId> RemoteTransaction::AllocateWriteId(const TableName& name
   return write_id;
 }
 
+absl::Status RemoteTransaction::CheckFirstWrite(const WriteStatement& statement,
+                                                const std::vector<std::string>& partitions,
+                                                const PartitionCheck& check) {
+  const absl::MutexLock lock(&checking_);
+  std::vector<std::string> unchecked;
+  for (const std::string& partition : partitions) {
+    if (!checked_partitions_.contains({statement.table.id, partition}))
+      unchecked.push_back(partition);
+  }
+  absl::Status found = check(unchecked);
+  if (found.ok()) {
+    for (std::string& partition : unchecked)
+      checked_partitions_.emplace(statement.table.id, std::move(partition));
+  } else if (ReasonOf(found) == ErrorReason::kTableAheadOfStore) {
+    v1::AddPartitionsRequest request;
+    request.set_txn_id(id().value());
+    wire::ToProto(statement.table.name, request.mutable_table());
+    if (statement.table.partitioned()) request.add_partitions(MetadataOf(found)["partition"]);
+    request.set_withdraw(true);
+    Call(std::move(request)).IgnoreError();
+  }
+  return found;
+}
+
 absl::Status RemoteTransaction::DeclarePartitions(const WriteStatement& statement,
                                                   const std::vector<std::string>& partitions) {
   // So many names of the greatest length fit into a request.

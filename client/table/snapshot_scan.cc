@@ -16,7 +16,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
-#include "storage/compact/checks/missed_inputs.h"
+#include "storage/compact/checks/reader_check.h"
 #include "storage/compact/checks/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/fs/location.h"
@@ -25,8 +25,10 @@
 #include "storage/model/ownership.h"
 #include "storage/model/partition_value.h"
 #include "storage/model/rebalance_mark.h"
+#include "storage/model/remedy.h"
 #include "storage/table/for_each.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/record/file_verifier.h"
 #include "storage/table/record/foreign_writes.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
@@ -71,6 +73,7 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::Open(
     const TableName& table,
     const SnapshotScanOptions& options) {
   std::unique_ptr<SnapshotScan> scan(new SnapshotScan(std::move(core), fs));
+  scan->reports_to_ = scan->core_;
   SKEP_RETURN_IF_ERROR(scan->Prepare(table, options));
   return scan;
 }
@@ -86,6 +89,7 @@ absl::StatusOr<std::unique_ptr<SnapshotScan>> SnapshotScan::OpenSplit(fs::FileSy
   scan->table_ = std::move(split.table);
   scan->write_ids_ = std::move(split.write_ids);
   scan->numbering_ = split.numbering;
+  scan->reports_to_ = std::move(split.planner);
   scan->planned_ = std::move(split.partitions);
   for (const Split::Partition& part : scan->planned_) scan->partitions_.push_back({part.name});
   options.columns = std::move(split.columns);
@@ -146,7 +150,7 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   }
   SKEP_ASSIGN_OR_RETURN(const auto outside,
                         table::FindFilesOutsidePartitions(fs_, table_.location, inside));
-  for (const table::UnreadFile& file : outside) on_warning_(file.ToString());
+  for (const table::UnreadFile& file : outside) WarnOf(file, "");
   return absl::OkStatus();
 }
 
@@ -189,6 +193,7 @@ absl::Status SnapshotScan::Configure(const SnapshotScanOptions& options) {
   scan_options_.cache = options.cache;
   where_ = options.where;
   scan_options_.on_warning = on_warning_ = options.on_warning;
+  on_stray_ = options.on_stray;
   return absl::OkStatus();
 }
 
@@ -292,18 +297,46 @@ absl::Status SnapshotScan::StartPartition() {
     return opened.status();
   }
   scan_ = std::move(opened->scan);
-  for (const std::string& warning : opened->warnings) on_warning_(warning);
+  for (const table::UnreadFile& file : opened->unread) WarnOf(file, name);
   return absl::OkStatus();
 }
 
 absl::Status SnapshotScan::CheckNoForeignWrite(const FileRecord& record,
                                                const acid::Listing& listing) const {
-  absl::Status found = table::ForeignWriteCheck(fs_, table_, write_ids_, record).Run(listing);
-  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) return found;
+  if (table::FindUnissued(listing, record.next_write_id) == nullptr) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const auto later, core_->GetFiles(write_ids_.table_id, {record.partition}));
-  if (later.empty() || !table::IsStillAhead(found, later.front().issued)) return absl::OkStatus();
-  core_->ReportDamage(table_.name, record.partition);
-  return found;
+  const WriteId next = later.empty() ? WriteId() : later.front().next_write_id;
+  const acid::AcidDirName* const found = table::FindUnissued(listing, next);
+  if (found == nullptr) return absl::OkStatus();
+  core_->ReportDamage(table_.name, record.partition, "");
+  return table::AheadOfStore(
+      table_, record.partition, found->name, table::DescribeUnissued(*found, next));
+}
+
+bool SnapshotScan::CanBeRepaired() const {
+  return past_files_ == nullptr && !table_.temporary && Ownership(table_).may_clean();
+}
+
+absl::Status SnapshotScan::ReportIfDamaged(const absl::Status& status,
+                                           const std::string& partition) const {
+  if (!table::IsDamage(status) || !CanBeRepaired()) return status;
+  if (const auto core = reports_to_.lock()) {
+    const std::string path = MetadataOf(status)["path"];
+    const bool has_suspect =
+        ReasonOf(status) != ErrorReason::kMalformedDirectory && fs::IsInside(table_.location, path);
+    core->ReportDamage(
+        table_.name, partition, has_suspect ? table::PathBelow(table_.location, path) : "");
+  }
+  return table::WithRepair(status, table_.name, partition);
+}
+
+void SnapshotScan::WarnOf(const table::UnreadFile& file, const std::string& partition) const {
+  if (on_stray_) return on_stray_(file);
+  const bool is_foreign_log = std::ranges::count(kForeignLogs, fs::BaseName(file.path)) > 0;
+  if (!CanBeRepaired() || is_foreign_log) return on_warning_(file.ToString());
+  on_warning_(fmt::format("{}. `{} --strays` takes it out of the table",
+                          file.ToString(),
+                          RepairCommand(table_.name, partition)));
 }
 
 absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
@@ -319,29 +352,24 @@ absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
   options.record = std::move(record);
   options.check_listing = std::bind_front(&SnapshotScan::CheckNoForeignWrite, this);
-  auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
+  auto scan = compact::OpenAsReader(fs_, dir, write_ids_, visibility_, options);
   // The server may not have noticed yet that the root is gone.
   if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));
-  const ErrorReason reason = ReasonOf(scan.status());
-  if (reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile) {
-    core_->ReportDamage(table_.name, name);
-  }
-  if (!partition.storage.location.empty() && absl::IsNotFound(scan.status())) {
+  if (!partition.storage.location.empty() && !scan.ok() &&
+      absl::IsNotFound(fs_.Stat(dir).status())) {
     return table::MalformedError(dir,
                                  "is the location of " + ObjectName(table_.name, name) +
                                      ", but no directory; put it back, or change it with "
                                      "SetPartitions");
   }
-  SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
-  SKEP_RETURN_IF_ERROR(
-      compact::CheckNoInputMissed(fs_, dir, (*scan)->selection(), write_ids_, table_.kind));
+  SKEP_RETURN_IF_ERROR(scan.status());
   OpenedPartition opened{*std::move(scan)};
   if (!on_warning_ || !Ownership(table_).may_read_by_listing()) return opened;
   SKEP_ASSIGN_OR_RETURN(
-      const auto unread,
+      auto unread,
       compact::FindSkippedFiles(
           fs_, dir, opened.scan->selection(), write_ids_, visibility_, table_.kind));
-  opened.warnings = Transformed(unread, &table::UnreadFile::ToString);
+  opened.unread = std::move(unread);
   return opened;
 }
 
@@ -349,14 +377,13 @@ absl::StatusOr<std::optional<SnapshotBatch>> SnapshotScan::Next() {
   while (true) {
     if (scan_ == nullptr) {
       if (next_partition_ == partitions_.size()) return std::nullopt;
-      SKEP_RETURN_IF_ERROR(StartPartition());
+      SKEP_RETURN_IF_ERROR(ReportIfDamaged(StartPartition(), current().name));
       if (scan_ == nullptr) ++next_partition_;
       continue;
     }
-    SKEP_ASSIGN_OR_RETURN(auto batch, scan_->Next());
-    if (batch != nullptr) {
-      return SnapshotBatch{std::move(batch), current().name};
-    }
+    auto batch = scan_->Next();
+    if (!batch.ok()) return ReportIfDamaged(batch.status(), current().name);
+    if (*batch != nullptr) return SnapshotBatch{*std::move(batch), current().name};
     scan_.reset();
     ++next_partition_;
   }
@@ -365,7 +392,7 @@ absl::StatusOr<std::optional<SnapshotBatch>> SnapshotScan::Next() {
 absl::Status SnapshotScan::ForEachPartition(
     const std::function<absl::Status(const std::string&, const table::Scan&)>& visit) {
   for (; next_partition_ < partitions_.size(); ++next_partition_) {
-    SKEP_RETURN_IF_ERROR(StartPartition());
+    SKEP_RETURN_IF_ERROR(ReportIfDamaged(StartPartition(), current().name));
     const std::unique_ptr<table::Scan> scan = std::move(scan_);
     if (scan != nullptr) SKEP_RETURN_IF_ERROR(visit(current().name, *scan));
   }
@@ -379,7 +406,8 @@ absl::StatusOr<std::vector<Split>> SnapshotScan::PlanSplits(int64_t split_bytes,
               .where = where_,
               .is_past = past_.has_value(),
               .past_files = past_files_,
-              .numbering = numbering_};
+              .numbering = numbering_,
+              .planner = core_};
   for (const Column& column : columns_) empty.columns.push_back(column.name);
   // A split reads all of its files alike.
   std::map<std::pair<std::optional<FileFormat>, Properties>, SplitPacker> packers;

@@ -19,6 +19,7 @@
 #include "skep/rows.h"
 #include "storage/format/predicate.h"
 #include "storage/fs/file_system.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/scan.h"
 
 namespace skep::client {
@@ -43,6 +44,8 @@ struct SnapshotScanOptions {
   bool no_columns = false;  // an empty `columns` means none; only for a full-ACID table
   std::optional<HistoryPoint> as_of = {};
   bool may_copy = false;  // as in table::ScanOptions; implied unless the transaction is read-only
+  // Takes the place of `on_warning` for files that are not read. That must be set too.
+  std::function<void(const table::UnreadFile&)> on_stray = nullptr;
 };
 
 struct SnapshotBatch {
@@ -83,7 +86,7 @@ class SnapshotScan {
  private:
   struct OpenedPartition {
     std::unique_ptr<table::Scan> scan;
-    std::vector<std::string> warnings;
+    std::vector<table::UnreadFile> unread;
   };
 
   SnapshotScan(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs)
@@ -94,6 +97,10 @@ class SnapshotScan {
   absl::Status Configure(const SnapshotScanOptions& options);
   absl::Status ChoosePartitions(const SnapshotScanOptions& options);
   absl::Status StartPartition();
+  bool CanBeRepaired() const;
+  // Tells the server, and adds the remedy.
+  absl::Status ReportIfDamaged(const absl::Status& status, const std::string& partition) const;
+  void WarnOf(const table::UnreadFile& file, const std::string& partition) const;
   absl::StatusOr<bool> MayMatch(const std::string& partition) const;
   absl::StatusOr<std::vector<size_t>> NextMatching(size_t count) const;
   absl::Status FetchRecords();
@@ -114,6 +121,8 @@ class SnapshotScan {
   std::vector<Condition> where_;
   std::vector<format::KeyFilter> partition_filters_;
   std::function<void(const std::string&)> on_warning_;
+  std::function<void(const table::UnreadFile&)> on_stray_;
+  std::weak_ptr<TransactionCore> reports_to_;
   std::vector<Column> columns_;
   std::vector<StoredPartition> partitions_;
   std::vector<Split::Partition> planned_;  // of a split, one for each of `partitions_`

@@ -31,6 +31,7 @@ struct Split {
   bool is_past = false;                                  // so its files may be in the trash
   std::shared_ptr<fs::FileSystem> past_files = nullptr;  // knows where; is not encoded
   int64_t numbering = 0;                                 // see TableReader::numbering
+  std::weak_ptr<TransactionCore> planner = {};           // is told of damage; is not encoded
 };
 
 // Cuts and packs files into splits of about equal size.

@@ -15,6 +15,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/partition_values.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::client {
@@ -93,14 +94,26 @@ absl::Status Statement::CheckPartitionsPresent(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
+absl::Status Statement::CheckUnwritten(fs::FileSystem& fs,
+                                       const std::vector<std::string>& partitions) {
+  const auto& batch = options_.batch;
+  const std::string own =
+      batch ? acid::DeltaDirName(acid::DirKind::kDelta, batch->first, batch->last, {}) : "";
+  return core_->CheckFirstWrite(write_, partitions, [&](const std::vector<std::string>& unchecked) {
+    return table::CheckUnwritten(fs, write_.table, write_.write_id, unchecked, own);
+  });
+}
+
 absl::Status Statement::Start(fs::FileSystem& fs) {
   const TableInfo& table = write_.table;
   SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, table.root_marker));
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(fs.Stat(table.location).status(), table.location));
   SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, table, {""}));
+  if (!table.partitioned()) SKEP_RETURN_IF_ERROR(CheckUnwritten(fs, {""}));
   const auto declare = [this, &fs](const std::vector<std::string>& partitions) -> absl::Status {
     SKEP_RETURN_IF_ERROR(CheckPartitionsPresent(fs, partitions));
     SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, write_.table, partitions));
+    SKEP_RETURN_IF_ERROR(CheckUnwritten(fs, partitions));
     return core_->DeclarePartitions(write_, partitions);
   };
   std::vector<std::string> existing;

@@ -80,6 +80,7 @@ class Statement {
 
   Statement(std::shared_ptr<TransactionCore> core, WriteStatement write, WriteKind kind);
   absl::Status Start(fs::FileSystem& fs);
+  absl::Status CheckUnwritten(fs::FileSystem& fs, const std::vector<std::string>& partitions);
   // Refuses a committed partition whose directory is missing. Creating it again would hide the
   // loss.
   absl::Status CheckPartitionsPresent(fs::FileSystem& fs,

@@ -67,9 +67,7 @@ void ToProto(const FileRecord& from, v1::FileRecord* to) {
   }
   AddTimes(from.times, to->mutable_files());
   AddRanges(from.unrecorded.intervals(), to->mutable_unrecorded());
-  to->set_next_write_id(from.issued.next.value());
-  for (const auto& [first, since] : from.issued.early)
-    ToProto(since, &(*to->mutable_early_write_ids())[first]);
+  to->set_next_write_id(from.next_write_id.value());
 }
 
 absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {
@@ -83,9 +81,7 @@ absl::StatusOr<FileRecord> FromProto(const v1::FileRecord& from) {
   for (const v1::IdRange& range : from.unrecorded()) {
     record.unrecorded.AddRange(range.first(), range.last());
   }
-  record.issued.next = WriteId(from.next_write_id());
-  for (const auto& [first, since] : from.early_write_ids())
-    record.issued.early[first] = FromProto(since);
+  record.next_write_id = WriteId(from.next_write_id());
   return record;
 }
 

@@ -88,6 +88,8 @@ const MethodRule* FindMethodRule(const std::string& path) {
       {"/skep.v1.TableService/GetFiles", {kReader}},
       {"/skep.v1.TableService/CheckFiles", {kReader}},
       {"/skep.v1.TableService/AcceptFiles", Audited(kOperator)},
+      {"/skep.v1.TableService/ListForeignWrites", {kReader}},
+      {"/skep.v1.TableService/AdoptForeignWrites", Audited(kOperator)},
       {"/skep.v1.TableService/ListVersions", Checked<v1::ListVersionsRequest>(kReader)},
       {"/skep.v1.TableService/GetVersion", Checked<v1::GetVersionRequest>(kReader)},
       {"/skep.v1.TableService/GetVersionFiles", Checked<v1::GetVersionFilesRequest>(kReader)},

@@ -61,7 +61,6 @@ Daemon::StartResult Daemon::Start() {
   }
   StartDuties();
   trash_->Start();
-  KeepReviewingWatermarks(ExecutorFor("marks"));
   if (term_ != nullptr) KeepPublishingSuspendedTables(ExecutorFor("failover"));
   server_->port().Post([this] { health_->SetServing(true); });
   notifier_.Ready("serving on " + JoinText(server_->endpoints(), ", "));
@@ -113,28 +112,17 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     failed_ = true;
     Signals::RaiseFatal();
   });
-  duties::TableChecker::Options checks;
-  watermarks_ = std::make_unique<duties::Watermarks>(
-      duties::Watermarks::Options{
-          .roots = settings_.warehouse.roots,
-          .store_id = facts_.store_id,
-          .many_partitions = checks.many_partitions,
-          .is_restored = !backend_.UnreviewedRestore().empty(),
-          .started = started_},
-      ExecutorFor("marks"),
-      clock_,
-      fs_);
-  checks.watermarks = watermarks_.get();
-  server_->core().OnEvents([this](const auto& events) {
-    activity_.Record(events);
-    watermarks_->Note(server_->core().state(), events);
-  });
+  server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
   port_ = std::make_unique<LoopCommandPort>(*server_);
-  // A store without tables has none to check.
-  const int threads =
-      server_->core().state().files().SweepTargets().empty() ? 0 : duties::ParallelLister::kThreads;
+  duties::TableChecker::Options checks;
+  if (backend_.UnreviewedRestore().empty()) {
+    checks.is_store_current = [this](const std::string& location) {
+      duties::RootIdentity* const root = roots_.Find(location);
+      return root != nullptr && root->WasAsStored();
+    };
+  }
   checker_ = std::make_unique<duties::TableChecker>(
-      checks, *port_, ExecutorFor("checker", threads), fs_);
+      checks, *port_, ExecutorFor("checker", duties::ParallelLister::kThreads), fs_);
   // The loop's thread has not started yet, so this command runs here and may do I/O.
   server_->core().RunOwned(loop::MakeCommand(std::bind_front(&Daemon::RecoverAtStart, this)));
   return kExitOk;
@@ -148,7 +136,7 @@ void Daemon::RecoverAtStart(state::State& state, state::Now now, state::Unit& un
     Log(LogLevel::kWarn, "retention.held", {{"note", note}});
   roots_.Load(state, facts_.store_id);
   duties::FinishMovesAtStart(fs_, state, unit);
-  checker_->SuspendTables(state, before.suspended);
+  duties::TableChecker::SuspendTables(state, before.suspended);
   if (before.name.empty()) return;
   const auto was_its_own = [prefix = before.name + "-"](const std::string& worker) {
     return worker.starts_with(prefix) && ParseInt64(worker.substr(prefix.size())).has_value();
@@ -166,13 +154,6 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
   });
   executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
                   [this, &executor] { KeepPublishingSuspendedTables(executor); });
-}
-
-void Daemon::KeepReviewingWatermarks(Executor& executor) {
-  server_->port().Run(
-      [this](state::State& state, state::Now, state::Unit&) { watermarks_->Review(state); });
-  executor.PostAt(clock_.MonoNow() + std::chrono::seconds(5),
-                  [this, &executor] { KeepReviewingWatermarks(executor); });
 }
 
 ExitCode Daemon::Serve(absl::Status* status) {
@@ -194,11 +175,6 @@ ExitCode Daemon::Serve(absl::Status* status) {
       SweepInterval(settings_), settings_.warehouse.roots, !settings_.monitor.listen.empty()};
   trash_ =
       std::make_unique<duties::TrashKeeper>(trash, *port_, ExecutorFor("cleaner"), clock_, fs_);
-  moves_ = std::make_unique<duties::MoveChecker>(
-      std::bind_front(&loop::LoopPort::RunAndWait, &server_->port()),
-      *watermarks_,
-      ExecutorFor("moves", duties::MoveChecker::kThreads),
-      fs_);
   restore_report_ = backend_.UnreviewedRestore();
   DescribeSettings()();
   const auto hand_over = [this](const std::string& successor) {
@@ -213,7 +189,6 @@ ExitCode Daemon::Serve(absl::Status* status) {
   dependencies_->archive = store_.get();
   dependencies_->roots = &roots_;
   dependencies_->trash = trash_.get();
-  dependencies_->moves = moves_.get();
   dependencies_->overview = [this](const state::State& state, state::Now now) {
     return monitor::ReadOverview(state, now, MonitorFacts());
   };
@@ -350,7 +325,6 @@ void Daemon::StartDuties() {
     options.scrubber = {settings_.scrub.interval, settings_.scrub.rate, note_scrub,
                         settings_.scrub.max_rate, settings_.scrub.cold_storage};
   }
-  if (options.sweeper) options.sweeper->watermarks = watermarks_.get();
   options.warehouse_roots = settings_.warehouse.roots;
   options.worker = WorkerOptionsOf(settings_, hooks_);
   if (const auto failover = backend_.Failover()) options.worker.name = failover->name;

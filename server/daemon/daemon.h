@@ -23,9 +23,7 @@
 #include "server/daemon/notify.h"
 #include "server/daemon/process/leased_file_system.h"
 #include "server/discovery/partition_manager.h"
-#include "server/duties/checks/copy_check.h"
 #include "server/duties/checks/table_checker.h"
-#include "server/duties/checks/watermarks.h"
 #include "server/duties/directory_desk.h"
 #include "server/duties/duties.h"
 #include "server/duties/trash/trash_keeper.h"
@@ -101,7 +99,6 @@ class Daemon {
   ExitCode OpenLoop(absl::Status* status);
   void RecoverAtStart(state::State& state, state::Now now, state::Unit& unit);
   void KeepPublishingSuspendedTables(Executor& executor);
-  void KeepReviewingWatermarks(Executor& executor);
   ExitCode Serve(absl::Status* status);
   // Keeps the expiry in `facts_` current; the file can be replaced without a reload.
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
@@ -133,7 +130,6 @@ class Daemon {
   std::string successor_ ABSL_GUARDED_BY(successor_mutex_);
   bool resigned_ ABSL_GUARDED_BY(successor_mutex_) = false;
   SystemClock clock_;
-  const MonoTime started_ = clock_.MonoNow();
   fs::UriFileSystem unconfined_fs_;
   fs::ConfinedFileSystem confined_fs_{unconfined_fs_,
                                       [roots = settings_.warehouse.roots] { return roots; }};
@@ -158,13 +154,11 @@ class Daemon {
   std::unique_ptr<meta::MetaStore> wrapped_store_;
   std::unique_ptr<loop::LoopServer> server_;
   std::unique_ptr<LoopCommandPort> port_;
-  std::unique_ptr<duties::Watermarks> watermarks_;
   std::unique_ptr<duties::TableChecker> checker_;
   std::unique_ptr<duties::LocalQueue> queue_;
   std::unique_ptr<ThreadExecutor> pool_;
   std::unique_ptr<duties::DirectoryDesk> desk_;
   std::unique_ptr<duties::TrashKeeper> trash_;
-  std::unique_ptr<duties::MoveChecker> moves_;
   std::unique_ptr<rpc::Dependencies> dependencies_;
   std::unique_ptr<rpc::HealthService> health_;
   std::unique_ptr<rpc::ReflectionService> reflection_;

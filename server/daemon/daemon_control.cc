@@ -72,7 +72,6 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   if (!serving_ || stopped_) return;
   stopped_ = true;
   trash_->Cancel();
-  moves_->Cancel();
   const MonoTime begin = clock_.MonoNow();
   // Clients wait for a successor from the drain on, so they need not wait for these too.
   if (term_ != nullptr) StopDuties(deadline);
@@ -86,7 +85,6 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   thrift_.reset();
   if (term_ == nullptr) StopDuties(deadline);
   if (term_ == nullptr) roots_.Flush(std::chrono::seconds(1));
-  watermarks_->Flush(std::chrono::seconds(1));
   // An executor that stops drops its tasks, which would leave a pass unfinished.
   for (const absl::Notification& stopped : duties_stopped_) stopped.WaitForNotification();
   for (const auto& [name, executor] : executors_) executor->Stop();

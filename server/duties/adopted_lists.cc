@@ -45,7 +45,7 @@ absl::Status CheckForeignIds(const std::string& path, const acid::AcidDir& dir) 
   if (highest <= state::kMaxForeignId) return absl::OkStatus();
   return MakeError(ErrorReason::kMalformedDirectory,
                    fmt::format("{} has the id {} in its name, which is too large (the limit is "
-                               "{}): no engine wrote it; move it out of the table directory",
+                               "{}): no engine wrote it, so it cannot be part of the table",
                                Printable(path),
                                highest,
                                state::kMaxForeignId),

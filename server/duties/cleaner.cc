@@ -6,25 +6,26 @@
 
 #include "server/duties/checks/content_audit.h"
 #include "server/duties/checks/file_audit.h"
-#include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/foreign_directories.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/backoff.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::duties {
 namespace {
 
-std::string ProblemOf(const compact::CleanReport& report) {
+std::string ProblemOf(const compact::CleanReport& report, const CompactionRow& row) {
   if (!report.failed.empty()) {
     const compact::CleanFailure& first = report.failed.front();
     return fmt::format("{} of {} removals failed, the first of {}: {}",
                        report.failed.size(),
                        report.failed.size() + report.removed.size(),
                        Printable(first.removal.name),
-                       MessageOf(first.status));
+                       MessageOf(table::WithRepair(first.status, row.name, row.partition)));
   }
   return fmt::format("{} still exists after it was removed", Printable(report.left.front().name));
 }
@@ -98,12 +99,12 @@ void Cleaner::CleanEntry(const Task& task) {
   absl::StatusOr<PartitionAudit> audit =
       AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);
   if (!audit.ok()) return Retry(task.clean, dir, MessageOf(audit.status()));
-  if (audit->foreign.ok()) return CleanAudited(task, dir, *std::move(audit));
+  if (!audit->may_be_foreign) return CleanAudited(task, dir, *std::move(audit));
   AskStatus(
-      [table = task.now.table.id, found = audit->foreign](
+      [table = task.now.table, partition = task.record.partition, listing = audit->listing](
           state::State& state, state::Now, state::Unit&) {
-        return state.catalog().FindTable(table) == nullptr ? found
-                                                           : SuspendIfAhead(state, table, found);
+        SKEP_RETURN_IF_ERROR(state.catalog().View(table.id).status());
+        return SuspendIfAhead(state, table, partition, listing);
       },
       [this, task, dir, audit = *audit](const absl::Status& status) {
         status.ok() ? CleanAudited(task, dir, audit) : Retry(task.clean, dir, MessageOf(status));
@@ -201,7 +202,7 @@ void Cleaner::Conclude(const state::CleanTask& task,
         "clean.keep",
         {{"path", fs::JoinPath(dir, name)}, {"because", "no compaction is known to have read it"}});
   }
-  if (!report.IsDone()) return Retry(task, dir, ProblemOf(report));
+  if (!report.IsDone()) return Retry(task, dir, ProblemOf(report, task.row));
   Log(LogLevel::kInfo,
       "clean.done",
       {{"compaction_id", task.row.id.value()},

@@ -43,7 +43,6 @@ std::vector<state::CleanTask> CleanTasks(const state::State& state,
 
 absl::StatusOr<state::PlannedCompaction> DryRun(fs::FileSystem& fs,
                                                 const state::ClaimedCompaction& claim) {
-  SKEP_RETURN_IF_ERROR(CheckOwnWrites(fs, claim));
   compact::CompactionRequest job = JobOf(claim);
   absl::StatusOr<compact::Plan> attempt = compact::PlanCompaction(fs, job);
   if (compact::NeedsWriteId(attempt.status()) &&
@@ -59,6 +58,28 @@ absl::StatusOr<state::PlannedCompaction> DryRun(fs::FileSystem& fs,
                                    .bytes = plan.bytes};
   std::erase(planned.outputs, "");
   return planned;
+}
+
+absl::StatusOr<AuditRequest> RequestOf(const state::State& state, const TableAudit& audit) {
+  SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.catalog().GetTable(audit.table));
+  AuditRequest request{info.row.id, audit.partitions, audit.mode, {}, audit.planned};
+  if (!audit.partitions.empty()) {
+    std::erase_if(request.partitions, [&](const std::string& name) {
+      return name.empty() ? !info.row.schema.partition_columns.empty()
+                          : !state.files().HasStoredPartition(request.table, name);
+    });
+  } else if (audit.partition.empty()) {
+    request.partitions = state.files().StoredPartitions(request.table);
+  } else if (state.files().HasStoredPartition(request.table, audit.partition)) {
+    request.partitions = {audit.partition};
+  } else {
+    SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, audit.table, audit.partition));
+    request.partitions = std::move(facts.partitions);
+  }
+  if (!Ownership(info.row).may_clean()) return AuditRequest{.table = request.table};
+  // The store may be the wrong one, so its view of the directories means nothing.
+  SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(request.table));
+  return request;
 }
 
 }  // namespace
@@ -114,25 +135,13 @@ void DirectoryDesk::ListDirectories(TableName table,
       });
 }
 
-void DirectoryDesk::AuditTable(TableName table,
-                               std::string partition,
-                               AuditMode mode,
-                               std::vector<std::string> suspects,
-                               Done<AuditReport> done) {
+void DirectoryDesk::AuditTable(TableAudit audit, Done<AuditReport> done) {
+  std::vector<std::string> suspects = std::move(audit.suspects);
   Ask<AuditRequest>(
       port_,
       executor_,
-      [table = std::move(table), partition = std::move(partition), mode](
-          state::State& state, state::Now, state::Unit&) -> absl::StatusOr<AuditRequest> {
-        SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, table, partition));
-        const TableId id = facts.table.id;
-        if (!Ownership(facts.table).may_clean()) return AuditRequest{.table = id};
-        // The store may be the wrong one, so its view of the directories means nothing.
-        SKEP_RETURN_IF_ERROR(state.files().CheckNotSuspended(id));
-        return AuditRequest{
-            id,
-            partition.empty() ? state.files().StoredPartitions(id) : std::move(facts.partitions),
-            mode};
+      [audit = std::move(audit)](state::State& state, state::Now, state::Unit&) {
+        return RequestOf(state, audit);
       },
       [this, suspects = std::move(suspects), done = std::move(done)](
           absl::StatusOr<AuditRequest> request) mutable {

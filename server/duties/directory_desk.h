@@ -47,13 +47,7 @@ class DirectoryDesk final : public DirectoryPort {
                        std::string partition,
                        Done<std::vector<DirectoryInfo>> done) override;
   // Errors: those of ReadTableFacts and AuditFiles. An external table has no problems.
-  void AuditTable(TableName table,
-                  std::string partition,
-                  AuditMode mode,
-                  std::vector<std::string> suspects,
-                  Done<AuditReport> done) override;
-  // nullopt: every table with something to clean. Oldest compaction first, at most 1 000. Errors:
-  // kNoSuchTable.
+  void AuditTable(TableAudit audit, Done<AuditReport> done) override;
   void ExplainCleaner(std::optional<TableName> table,
                       Done<std::vector<CleanerEntry>> done) override;
   // `partition` empty: each of a partitioned table. Errors: kNoSuchTable, those of

@@ -17,6 +17,15 @@
 
 namespace skep::duties {
 
+struct TableAudit {
+  TableName table;
+  std::string partition = {};                // empty: all
+  std::vector<std::string> partitions = {};  // in its place; unknown ones are passed over
+  AuditMode mode = AuditMode::kVerify;
+  std::vector<std::string> suspects = {};  // files to read whole, relative to the table
+  std::vector<std::string> planned = {};   // as in AcceptFilesRequest
+};
+
 // Thread-safe. `done` is called once, on any thread; it must return soon.
 class DirectoryPort {
  public:
@@ -29,12 +38,7 @@ class DirectoryPort {
   virtual void ListDirectories(TableName table,
                                std::string partition,
                                Done<std::vector<DirectoryInfo>> done) = 0;
-  // An empty partition: all. `suspects` are files to read whole, relative to the table.
-  virtual void AuditTable(TableName table,
-                          std::string partition,
-                          AuditMode mode,
-                          std::vector<std::string> suspects,
-                          Done<AuditReport> done) = 0;
+  virtual void AuditTable(TableAudit audit, Done<AuditReport> done) = 0;
   // No table: every one with something to clean.
   virtual void ExplainCleaner(std::optional<TableName> table,
                               Done<std::vector<CleanerEntry>> done) = 0;

@@ -78,6 +78,7 @@ class Inspection {
       if (name == TopOf(name)) continue;
       SKEP_RETURN_IF_ERROR(
           Add(partition, name, DirectoryRole::kForeign, "not read: it " + file.reason));
+      found_.back().is_stray = true;
     }
     return absl::OkStatus();
   }
@@ -100,6 +101,7 @@ class Inspection {
                                judged.name,
                                DirectoryRole::kForeign,
                                "not read, and kept by the cleaner: it " + file->reason));
+      found_.back().is_stray = true;
       skipped.erase(file);
     }
     return AddNested(partition, skipped);

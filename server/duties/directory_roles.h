@@ -29,6 +29,7 @@ struct DirectoryInfo {
   std::string reason;  // one clause
   int64_t bytes = 0;   // of all files in it, hidden ones included
   int64_t files = 0;
+  bool is_stray = false;  // it may hold rows, but no reader sees them
 };
 
 // By partition and name. Errors: kMalformedDirectory where reads fail too, a missing directory

@@ -5,7 +5,6 @@
 #include <absl/status/statusor.h>
 
 #include "server/state/files/files.h"
-#include "server/state/table_check.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/compaction_properties.h"
@@ -78,8 +77,7 @@ void Initiator::NextCandidate() {
         absl::StatusOr<state::TableView> view = state.catalog().View(candidate.first);
         facts.table_gone = !view.ok();
         if (facts.table_gone) return facts;
-        facts.unchecked =
-            state::ProgressOf(state.files().CheckNotSuspended(candidate.first)).has_value();
+        facts.unchecked = state.files().ConditionOf(candidate.first).awaits_check();
         facts.view = *std::move(view);
         state::ListCompactions of_object;
         of_object.table = facts.view.table.name;

@@ -34,7 +34,9 @@ RootIdentity::RootIdentity(fs::FileSystem& fs,
       store_(std::move(store)),
       root_(stored.root),
       marker_(std::move(stored)),
-      witnesses_(std::move(witnesses)) {}
+      witnesses_(std::move(witnesses)) {
+  if (marker_.id.empty()) was_as_stored_ = false;
+}
 
 RootMarker RootIdentity::marker() const {
   const absl::MutexLock lock(&mutex_);
@@ -168,13 +170,23 @@ absl::Status RootIdentity::Refresh(bool advance) {
   }
   const absl::StatusOr<int64_t> found = fs::ReadRootGeneration(fs_, next);
   SKEP_RETURN_IF_ERROR(Note(next, found.status()));
-  next.generation = *found;
+  const bool is_as_stored = std::exchange(next.generation, *found) == *found;
   {
     const absl::MutexLock lock(&mutex_);
+    if (!was_as_stored_) was_as_stored_ = is_as_stored;
     marker_ = next;
   }
   ++next.generation;
   return advance ? WriteLocked(next) : absl::OkStatus();
+}
+
+bool RootIdentity::WasAsStored() {
+  const auto known = [this] {
+    const absl::MutexLock lock(&mutex_);
+    return was_as_stored_;
+  };
+  if (!known()) Refresh(/*advance=*/false).IgnoreError();
+  return known().value_or(false);
 }
 
 // A new id keeps out the storage that was replaced, whatever generation it has reached.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,9 @@ class RootIdentity {
   // Marks a root that has not been tried yet, so that its first table does not precede its marker.
   void PrepareForChange();
 
+  // Whether its marker was the stored one at the start. A later one suggests an older store.
+  bool WasAsStored();
+
   // Checks the root. Then gives it its first marker or, with `advance`, its next one.
   absl::Status Refresh(bool advance);
   // Takes whatever is there now for the root. No-op if it is recognized.
@@ -72,6 +76,7 @@ class RootIdentity {
   std::vector<std::string> witnesses_ ABSL_GUARDED_BY(mutex_);
   absl::Status problem_ ABSL_GUARDED_BY(mutex_);
   bool found_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<bool> was_as_stored_ ABSL_GUARDED_BY(mutex_);
   bool accepted_ ABSL_GUARDED_BY(mutex_) = false;
   bool adoption_tried_ ABSL_GUARDED_BY(mutex_) = false;
 };

@@ -7,7 +7,6 @@
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
 #include "server/duties/checks/content_audit.h"
-#include "server/duties/checks/table_survey.h"
 #include "server/duties/reader_exclusion.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/log.h"
@@ -16,8 +15,8 @@
 #include "storage/fs/checked_file_system.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/table/record/foreign_writes.h"
 #include "storage/table/record/recorded_files.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::duties {
 namespace {
@@ -61,14 +60,6 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
 }
 
 }  // namespace
-
-absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& claimed) {
-  if (!claimed.files || claimed.files->issued.early.empty()) return absl::OkStatus();
-  const std::string dir = PartitionDirectory(claimed.table.location, claimed.row.partition);
-  SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, dir));
-  return table::ForeignWriteCheck(fs, claimed.table, claimed.write_ids, *claimed.files)
-      .CheckEarlyIds(SurveyDirectory(entries).listing);
-}
 
 compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
   compact::CompactionRequest request;
@@ -186,9 +177,7 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
        {"highest_write_id", row_.highest_write_id.value()}});
   RemoveAbandonedWork(
       fs_, request.directory, claimed.txns, request.earlier ? request.earlier->txn : TxnId());
-  const absl::Status own = CheckOwnWrites(fs_, claimed);
-  const absl::StatusOr<compact::CompactionResult> result =
-      own.ok() ? options_.merge(fs_, request) : own;
+  const absl::StatusOr<compact::CompactionResult> result = options_.merge(fs_, request);
   if (!result.ok() && !request.id.is_none() && !WillBeResumed(result.status())) {
     const std::string scratch = acid::CompactorTempDirName(row_.txn);
     fs_.RemoveTree(fs::JoinPath(request.directory, scratch)).IgnoreError();  // or the sweeper will
@@ -210,7 +199,7 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
     return GiveUp(stopped                      ? CompactionState::kInitiated
                   : IsRefusal(result.status()) ? CompactionState::kRefused
                                                : CompactionState::kFailed,
-                  MessageOf(result.status()));
+                  MessageOf(table::WithRepair(result.status(), row_.name, row_.partition)));
   }
   if (result->plan.outcome == compact::PlanOutcome::kNothing) {
     return GiveUp(CompactionState::kRefused, result->plan.because, !result->plan.held_back);

@@ -19,8 +19,6 @@
 
 namespace skep::duties {
 
-// Fails if the output would hide a foreign delta, in a partition that the table's check left out.
-absl::Status CheckOwnWrites(fs::FileSystem& fs, const state::ClaimedCompaction& claimed);
 // The job for a claim, without callbacks.
 compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed);
 

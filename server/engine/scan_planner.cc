@@ -11,11 +11,11 @@
 
 #include "proto/wire/history_wire.h"
 #include "proto/wire/table_wire.h"
-#include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/foreign_directories.h"
 #include "server/engine/scan_files.h"
 #include "server/rpc/methods/history_methods.h"
 #include "storage/base/status_macros.h"
-#include "storage/compact/checks/missed_inputs.h"
+#include "storage/compact/checks/reader_check.h"
 #include "storage/compact/trash/past_scan.h"
 #include "storage/format/avro/table_schema.h"
 #include "storage/fs/location.h"
@@ -148,10 +148,9 @@ class ScanPlanner {
   }
 
   absl::Status CheckNoForeignWrite(const FileRecord& record, const acid::Listing& listing) const {
-    absl::Status found = table::ForeignWriteCheck(fs_, table_, write_ids_, record).Run(listing);
-    if (found.ok()) return found;
+    if (table::FindUnissued(listing, record.next_write_id) == nullptr) return absl::OkStatus();
     return call_.InLoop([&](state::State& state, state::Now, state::Unit&) {
-      return duties::SuspendIfAhead(state, table_.id, found);
+      return duties::SuspendIfAhead(state, table_, record.partition, listing);
     });
   }
 
@@ -164,15 +163,14 @@ class ScanPlanner {
           return absl::OkStatus();
         }));
     options.check_listing = std::bind_front(&ScanPlanner::CheckNoForeignWrite, this);
-    const auto scan = table::Scan::Open(fs_, dir, write_ids_, visibility_, std::move(options));
-    if (compact::IsLossOfFiles(scan.status())) {
+    const auto scan = compact::OpenAsReader(fs_, dir, write_ids_, visibility_, options);
+    if (compact::IsLossOfFiles(scan.status()) || table::IsDamage(scan.status())) {
       SKEP_RETURN_IF_ERROR(call_.CheckOpen());
       call_.dependencies.directories.AuditTable(
-          call_.table, partition, duties::AuditMode::kVerify, {}, [](const auto&) {});
+          {.table = call_.table, .partition = partition, .mode = duties::AuditMode::kOpen},
+          [](const auto&) {});
     }
-    SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(scan.status(), dir));
-    SKEP_RETURN_IF_ERROR(
-        compact::CheckNoInputMissed(fs_, dir, (*scan)->selection(), write_ids_, table_.kind));
+    SKEP_RETURN_IF_ERROR(table::WithRepair(scan.status(), table_.name, partition));
     return describer_->AddGroups(partition, (*scan)->pieces(), write_ids_, groups);
   }
 

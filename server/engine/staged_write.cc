@@ -12,15 +12,18 @@
 #include "server/rpc/commands/staged_file.h"
 #include "server/rpc/commands/table_commands.h"
 #include "server/state/errors.h"
+#include "server/state/files/files.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/partition_value.h"
 #include "storage/table/fenced_file_system.h"
 #include "storage/table/inspect/table_links.h"
 #include "storage/table/plain_files.h"
+#include "storage/table/record/foreign_writes.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/staged_deletes.h"
 #include "storage/table/writer.h"
@@ -33,6 +36,7 @@ constexpr char kFinishingMarker[] = "_finishing";
 struct StagedWrite {
   state::TableInfo table;
   WriteId write_id;
+  bool is_first = false;  // the write id is new
   std::string directory;
 
   FileFormat format() const {
@@ -49,8 +53,11 @@ absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
         SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(write.table.row));
         const state::AllocateWriteIds command{
             .table = call.table, .txns = {call.txn}, .declares_partitions = true};
+        const TableRow* const row = state.catalog().FindTable(write.table.row.id);
+        const WriteId next = row != nullptr ? row->next_write_id : WriteId();
         SKEP_ASSIGN_OR_RETURN(const auto given, state.Allocate(command, now, unit));
         write.write_id = given.ids.at(0).second;
+        write.is_first = write.write_id == next;
         return call.CheckNotStale(LockKind::kExclWrite, state, now, unit);
       }));
   const std::string& location = write.table.row.location;
@@ -58,6 +65,21 @@ absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
       table::MissingIfNotFound(call.dependencies.fs.Stat(location).status(), location));
   write.directory = fs::JoinPath(location, acid::CompactorTempDirName(call.txn));
   return write;
+}
+
+// For partitions that the transaction has not written yet.
+absl::Status CheckUnwritten(const EngineCall& call,
+                            const StagedWrite& write,
+                            const std::vector<std::string>& partitions) {
+  absl::Status found =
+      table::CheckUnwritten(call.dependencies.fs, write.table.row, write.write_id, partitions);
+  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) return found;
+  call.InLoop([&](state::State& state, state::Now now, state::Unit& unit) {
+        return state.AddWrites(
+            {.txn = call.txn, .table = call.table, .withdraws = true}, now, unit);
+      })
+      .IgnoreError();
+  return found;
 }
 
 // Through a link, the caller could have the daemon take another table's file.
@@ -162,6 +184,14 @@ class WriteFinisher {
 
   absl::Status Declare(const std::vector<std::string>& partitions) {
     SKEP_RETURN_IF_ERROR(CheckLinks(partitions));
+    std::vector<std::string> undeclared = partitions;
+    SKEP_RETURN_IF_ERROR(call_.InLoop([&](state::State& state, state::Now, state::Unit&) {
+      std::erase_if(undeclared, [&](const std::string& partition) {
+        return state.files().HasDeclared(call_.txn, table_.id, partition);
+      });
+      return absl::OkStatus();
+    }));
+    SKEP_RETURN_IF_ERROR(CheckUnwritten(call_, write_, undeclared));
     std::vector<std::string> existing;
     SKEP_RETURN_IF_ERROR(call_.InLoop([&](state::State& state, state::Now now, state::Unit& unit) {
       for (const std::string& partition : partitions) {
@@ -227,6 +257,8 @@ absl::Status CheckOperation(const v1::FinishWriteRequest& request, WriteOp op, T
 absl::StatusOr<v1::BeginWriteResponse> BeginWrite(const EngineCall& call,
                                                   const v1::BeginWriteRequest& /*request*/) {
   SKEP_ASSIGN_OR_RETURN(const StagedWrite write, FindWrite(call));
+  if (write.is_first && write.table.row.schema.partition_columns.empty())
+    SKEP_RETURN_IF_ERROR(CheckUnwritten(call, write, {""}));
   const Properties& properties = write.table.row.properties;
   SKEP_ASSIGN_OR_RETURN(const orc::WriterOptions options, orc::WriterOptionsOf(properties));
   fs::FileSystem& fs = call.dependencies.fs;

@@ -13,7 +13,7 @@
 #include "proto/wire/base_wire.h"
 #include "server/rpc/commands/staged_file.h"
 #include "server/state/catalog/registry.h"
-#include "server/state/table_check.h"
+#include "server/state/files/table_condition.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 
@@ -113,34 +113,37 @@ struct Needs {
 struct GatedRequest {
   const Message* prototype;
   void (*collect)(const Message&, Needs&);
+  bool issues_write_ids;
 };
 
 template <class Request>
-std::pair<const std::string, GatedRequest> Gated() {
+std::pair<const std::string, GatedRequest> Gated(bool issues_write_ids = false) {
   const auto collect = [](const Message& request, Needs& needs) {
     needs.Of(static_cast<const Request&>(request));
   };
-  return {std::string(Request::descriptor()->name()), {&Request::default_instance(), collect}};
+  return {std::string(Request::descriptor()->name()),
+          {&Request::default_instance(), collect, issues_write_ids}};
 }
 
 std::optional<GatedRequest> GatedRequestOf(const std::string& path) {
-  const std::map<std::string, GatedRequest> requests = {Gated<v1::AcceptFilesRequest>(),
-                                                        Gated<v1::AddPartitionsRequest>(),
-                                                        Gated<v1::AllocateWriteIdsRequest>(),
-                                                        Gated<v1::BeginTransactionRequest>(),
-                                                        Gated<v1::BeginWriteRequest>(),
-                                                        Gated<v1::CheckColumnsRequest>(),
-                                                        Gated<v1::CheckFilesRequest>(),
-                                                        Gated<v1::CommitTransactionRequest>(),
-                                                        Gated<v1::EnqueueCompactionRequest>(),
-                                                        Gated<v1::ExplainCompactionRequest>(),
-                                                        Gated<v1::FinishWriteRequest>(),
-                                                        Gated<v1::GetFilesRequest>(),
-                                                        Gated<v1::GetValidWriteIdsRequest>(),
-                                                        Gated<v1::GetVersionFilesRequest>(),
-                                                        Gated<v1::GetVersionRequest>(),
-                                                        Gated<v1::ListVersionsRequest>(),
-                                                        Gated<v1::PlanScanRequest>()};
+  const std::map<std::string, GatedRequest> requests = {
+      Gated<v1::AcceptFilesRequest>(),
+      Gated<v1::AddPartitionsRequest>(),
+      Gated<v1::AllocateWriteIdsRequest>(/*issues_write_ids=*/true),
+      Gated<v1::BeginTransactionRequest>(/*issues_write_ids=*/true),
+      Gated<v1::BeginWriteRequest>(/*issues_write_ids=*/true),
+      Gated<v1::CheckColumnsRequest>(),
+      Gated<v1::CheckFilesRequest>(),
+      Gated<v1::CommitTransactionRequest>(),
+      Gated<v1::EnqueueCompactionRequest>(),
+      Gated<v1::ExplainCompactionRequest>(),
+      Gated<v1::FinishWriteRequest>(),
+      Gated<v1::GetFilesRequest>(),
+      Gated<v1::GetValidWriteIdsRequest>(),
+      Gated<v1::GetVersionFilesRequest>(),
+      Gated<v1::GetVersionRequest>(),
+      Gated<v1::ListVersionsRequest>(),
+      Gated<v1::PlanScanRequest>()};
   const auto found = requests.find(path.substr(path.rfind('/') + 1) + "Request");
   return found == requests.end() ? std::nullopt : std::optional(found->second);
 }
@@ -149,7 +152,7 @@ struct Gate {
   TableChecker& checker;
   std::optional<GatedRequest> gated;
   absl::AnyInvocable<loop::Verdict(loop::CallContext&)> handler;
-  // When each table first held up a session stream. It does so only once.
+  // When each table first held up a session stream. It does so only once in a minute.
   std::map<TableId, MonoTime> first_held = {};
 };
 
@@ -169,7 +172,8 @@ class HeldCall : public std::enable_shared_from_this<HeldCall> {
     for (const CheckNeed& need : needs_) {
       gate_.checker.Begin(context.state, need.table);
       if (!call_.ordered()) continue;
-      const MonoTime first = gate_.first_held.emplace(need.table, context.now.mono).first->second;
+      MonoTime& first = gate_.first_held.emplace(need.table, context.now.mono).first->second;
+      if (context.now.mono > first + std::chrono::minutes(1)) first = context.now.mono;
       until_ = std::min(until_, first + kLongestOrderedWait);
     }
   }
@@ -180,7 +184,7 @@ class HeldCall : public std::enable_shared_from_this<HeldCall> {
       return {};
     }
     for (const CheckNeed& need : needs_) {
-      const absl::Status verdict = gate_.checker.Verdict(state, need);
+      const absl::Status verdict = gate_.checker.Verdict(state, need, now.mono);
       if (verdict.ok()) continue;
       if (Await(state, need, now.mono)) return {loop::Release::kLater, {}};
       // The handler explains a lasting suspension itself, except to a caller that is under way.
@@ -258,15 +262,16 @@ void BeginCheckIfRefused(TableChecker& checker, loop::CallContext& context) {
 }
 
 loop::Verdict RunGated(Gate& gate, loop::CallContext& context) {
-  if (gate.checker.IsFinished(context.state)) return gate.handler(context);
+  const bool has_suspended = context.state.files().HasSuspendedTables();
+  if (!has_suspended && !(gate.gated && gate.gated->issues_write_ids)) return gate.handler(context);
   Needs needs{context.state};
   std::unique_ptr<Message> request(gate.gated ? gate.gated->prototype->New() : nullptr);
   if (request != nullptr && context.call.Read(request.get())) gate.gated->collect(*request, needs);
   std::erase_if(needs.all, [&](const CheckNeed& need) {
-    return gate.checker.Verdict(context.state, need).ok();
+    return gate.checker.Verdict(context.state, need, context.now.mono).ok();
   });
   if (needs.all.empty()) {
-    BeginCheckIfRefused(gate.checker, context);
+    if (has_suspended) BeginCheckIfRefused(gate.checker, context);
     return gate.handler(context);
   }
   if (context.check_request) {

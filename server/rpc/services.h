@@ -17,7 +17,6 @@
 #include "storage/meta/store_backend.h"
 
 namespace skep::duties {
-class MoveChecker;
 class TrashKeeper;
 class WarehouseRoots;
 }
@@ -58,7 +57,6 @@ struct Dependencies {
   meta::ArchivingStore* archive = nullptr;  // without one there are no backups
   duties::TrashKeeper* trash = nullptr;
   monitor::ReadsOverview overview = {};
-  duties::MoveChecker* moves = nullptr;
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService

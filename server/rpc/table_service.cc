@@ -225,6 +225,7 @@ v1::ListDirectoriesResponse DirectoriesResponse(const std::vector<duties::Direct
     directory->set_name(wire::WireText(entry.name));
     directory->set_role(RoleOf(entry.role));
     directory->set_reason(wire::WireText(entry.reason));
+    directory->set_stray(entry.is_stray);
     directory->set_bytes(entry.bytes);
     directory->set_files(entry.files);
   }

@@ -192,7 +192,7 @@ struct AllocateWriteIds {
   std::vector<TxnId> txns;
   // Who has one of these gets another one; the old one is aborted, never void.
   std::vector<WriteId> replace = {};
-  bool declares_partitions = false;  // if not, a provisional table is refused
+  bool declares_partitions = false;  // as in AllocateWriteIdsRequest
 };
 // Write ids as another server gave them out, for those that stand for its transactions (WID-10).
 struct ReplicateWriteIds {
@@ -243,6 +243,7 @@ struct AddPartitions {
   TableName table;
   std::vector<std::string> partitions;
   WriteOp op = WriteOp::kUpdate;
+  bool withdraws = false;  // as in AddPartitionsRequest
 };
 
 // ---- locks ----

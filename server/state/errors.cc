@@ -39,10 +39,9 @@ absl::Status TxnAlreadyCommitted(TxnId txn) {
 }
 
 absl::Status NotPublishedYet(TxnId txn) {
-  return MakeError(
-      ErrorReason::kStoreBusy,
-      fmt::format("the snapshot of transaction {} is not durable yet; try again", txn.value()),
-      {{"txnId", txn.ToString()}});
+  return MakeError(ErrorReason::kStoreBusy,
+                   fmt::format("the snapshot of transaction {} is not durable yet", txn.value()),
+                   {{"txnId", txn.ToString()}});
 }
 
 absl::Status TxnMayNot(TxnId txn, std::string_view operation, std::string_view why) {

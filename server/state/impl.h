@@ -20,6 +20,7 @@
 #include "server/state/compaction/compaction_queue.h"
 #include "server/state/compaction/compactions.h"
 #include "server/state/compaction/pins.h"
+#include "server/state/files/declarations.h"
 #include "server/state/files/file_records.h"
 #include "server/state/files/files.h"
 #include "server/state/history/history.h"
@@ -92,6 +93,7 @@ struct State::Impl {
   std::optional<MonoTime> clock_behind_since;  // behind the times of the history
   std::map<TableId, absl::Status> undrop_errors;  // of tables in the trash
   AttachmentMap attachments{std::bind_front(&Recorder::Watch, &recorder)};
+  Declarations declarations{attachments};
   Timestamp next_token_purge{};
   RetiredLocations retired;
   std::map<std::string, DatabaseRow> databases;
@@ -105,12 +107,11 @@ struct State::Impl {
   std::vector<CompactionId> blocked_claims;        // some that a worker had to skip
   std::map<std::string, MonoTime> active_workers;  // until when each counts as active
   struct Suspension {
-    absl::Status why;
+    TableCondition condition;
     TxnId highest_txn;
   };
   std::map<TableId, Suspension> suspended;
-  std::optional<MonoTime> storage_times_read;  // unset if they are from before the load
-  std::map<TableId, MonoTime> dated;  // when last listed whole or given a period of early write ids
+  std::map<TableId, MonoTime> listed_at;              // whole, since the start
   std::map<std::string, absl::Status> root_problems;  // of those that are not recognized
   std::map<std::pair<TableId, std::string>, absl::Status> damaged;  // by partition
   std::set<std::pair<TableId, std::string>> leftovers;  // dropped partitions with unknown files
@@ -197,7 +198,9 @@ struct State::Impl {
   std::vector<TableCommit> TablesOfCommit(const OpenTxn& txn, const std::set<Write>& writes) const;
   void ApplyWrites(TxnId txn, const std::set<Write>& writes, Now now, Unit& unit);
   // Gives `txn` the table's next write id.
-  WriteId GiveWriteId(OpenTxn& txn, TableId table, Now now, Unit& unit);
+  WriteId GiveWriteId(OpenTxn& txn, TableId table, Unit& unit);
+  // For a write id of `txn` that is no longer open.
+  void ResolveWriteId(const OpenTxn& txn, TableId table, WriteIds::Outcome outcome, Unit& unit);
   // The ids from the table's next up to `last` are nobody's here: they count as committed, and
   // older snapshots do not see them.
   void SkipWriteIds(TableId table, WriteId last, Unit& unit);
@@ -344,7 +347,7 @@ struct State::Impl {
   // HR-2: those whose time has come.
   void ForgetOutdated(Now now, Unit& unit);
 
-  // OK unless the table is suspended (sweep_commands.cc).
+  // OK unless the table is suspended (condition_commands.cc).
   absl::Status CheckNotSuspended(TableId table) const;
   absl::Status CheckRootOf(const std::string& location) const;
 

@@ -51,11 +51,13 @@ void State::Seal(Unit& unit) {
   for (const TableRow& table : s.registry.Seal(oldest, unit)) {
     const TableId id = table.id;
     s.retired.Retire(table, s.write_ids.AbortedOf(id), unit);
+    s.declarations.Forget(id, s.write_ids.AbortedOf(id), unit);
     s.files.ForgetTable(id);
     s.parts.files.ForgetEarlyWriteIds(id, unit);
     s.history.ForgetTable(id);
     s.undrop_errors.erase(id);
-    s.dated.erase(id);
+    s.listed_at.erase(id);
+    s.suspended.erase(id);
     s.attachments.ForgetTable(id);
     s.write_ids.ForgetTable(id);
     s.marks.DropTable(id);

@@ -57,11 +57,13 @@ inline constexpr StoredKey<int64_t> kReplicationRunKey{"skep.run."};
 inline constexpr StoredKey<Timestamp> kReplicaRoundKey{"skep.round."};  // by "STORE.DB.TABLE"
 // By Thrift client: the write batch that noted it.
 inline constexpr StoredKey<int64_t> kCapableClientKey{"skep.client:"};
-// By "TABLE.TIME": the first write id that a table with unchecked directories issues after that
-// time in milliseconds, which is from the storage's clock.
+// By "TABLE.WRITE_ID": an open write that declares each partition before it writes there.
+inline constexpr StoredKey<Present> kDeclaringWriteKey{"skep.declaring."};
+// By "TABLE.WRITE_ID" for each such write that was aborted, and by "TABLE.WRITE_ID/PARTITION".
+inline constexpr StoredKey<Present> kDeclaredPartitionKey{"skep.declared."};
+// Only read. By "TABLE.TIME": the first write id that release 0.5.0 issued for a table with
+// unchecked directories after that time in milliseconds, which is from the storage's clock.
 inline constexpr StoredKey<int64_t> kEarlyWriteIdKey{"skep.early."};
-// By root: a time that its storage's clock has passed. The empty name is for all other places.
-inline constexpr StoredKey<Timestamp> kStorageTimeKey{"skep.storage_time:"};
 
 // A number that cannot be read counts as 0.
 std::string EncodeStored(Present value);

@@ -7,7 +7,7 @@
 
 #include <absl/synchronization/notification.h>
 
-#include "server/state/table_check.h"
+#include "server/state/files/table_condition.h"
 
 namespace skep::thrift {
 namespace {

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "server/duties/checks/copy_check.h"
 #include "server/duties/table_move.h"
 #include "server/state/locations/locations.h"
 #include "server/thrift/object_tree.h"
@@ -171,10 +170,6 @@ absl::Status TableMove::CopyTo(Text target) {
   if (const absl::Status found = fs.Stat(target).status(); !absl::IsNotFound(found))
     return found.ok() ? absl::AlreadyExistsError(target + " exists") : found;
   SKEP_ASSIGN_OR_RETURN(const ObjectTree tree, ObjectTree::List(fs, source, max_copy_));
-  if (source == table_.location) {
-    const duties::RunInLoop run = std::bind_front(&Caller::Run, &caller_);
-    SKEP_RETURN_IF_ERROR(duties::CheckBeforeCopy(fs, table_, run, [] { return false; }).status());
-  }
   if (absl::Status copied = tree.Copy(source, target); !copied.ok()) {
     if (const absl::Status removed = tree.Remove(target); !removed.ok())
       LogKept(target, MessageOf(removed));

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/duties/checks/file_audit.h"
-#include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/foreign_directories.h"
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
 #include "server/state/compaction/compactions.h"
@@ -19,7 +19,7 @@
 #include "storage/compact/tasks.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/table/record/foreign_writes.h"
+#include "storage/model/remedy.h"
 #include "storage/table/sources.h"
 
 namespace skep::thrift {
@@ -238,12 +238,12 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
         table::ListDirectory(fs_, PartitionDirectory(now.table.location, record.partition));
     if (absl::IsNotFound(listing.status())) return acid::Listing();
     SKEP_RETURN_IF_ERROR(listing.status());
-    const table::ForeignWriteCheck check(fs_, now.table, now.write_ids, record);
-    audit = duties::PartitionAudit{.listing = *listing, .foreign = check.Run(*listing)};
+    audit = duties::PartitionAudit{.listing = *listing,
+                                   .may_be_foreign = duties::MayBeForeign(now, *listing)};
   }
-  if (!audit->foreign.ok()) {
+  if (audit->may_be_foreign) {
     SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
-      return duties::SuspendIfAhead(state, now.table.id, audit->foreign);
+      return duties::SuspendIfAhead(state, now.table, record.partition, audit->listing);
     }));
   }
   if (!audit->problems.empty()) {
@@ -296,7 +296,7 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
   }
   return fmt::format("no compaction was queued ({}), so run `skepctl compact {} --type major`",
                      MessageOf(status),
-                     ObjectName(table.name, partition));
+                     ShellWord(table.name, partition));
 }
 
 }  // namespace skep::thrift

@@ -38,12 +38,10 @@ std::optional<int64_t> ParseDigits(std::string_view text) {
 }
 
 absl::Status Malformed(std::string_view name, std::string_view what) {
-  return MakeError(ErrorReason::kMalformedDirectory,
-                   fmt::format("directory '{}' begins like an ACID directory but {}; move it out "
-                               "of the table directory or rename it",
-                               Printable(name),
-                               what),
-                   {{"path", Printable(name)}});
+  return MakeError(
+      ErrorReason::kMalformedDirectory,
+      fmt::format("directory '{}' begins like an ACID directory but {}", Printable(name), what),
+      {{"path", Printable(name)}});
 }
 
 // Takes a trailing `_vN` off `parts`. False: the last part is `v…` and no number.

@@ -18,7 +18,7 @@ namespace {
 absl::Status Stranger(const std::string& path, std::string_view what) {
   return MakeError(ErrorReason::kMalformedDirectory,
                    fmt::format("{} {}: readers ignore it, and it would be removed with its "
-                               "directory; move it out of the table first",
+                               "directory",
                                Printable(path),
                                what),
                    {{"path", path}});

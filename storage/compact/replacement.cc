@@ -127,10 +127,7 @@ absl::Status UnmergedError(const std::string& path, const std::string& because) 
   return table::MalformedError(
       path,
       fmt::format("is {}, but the compaction did not read it (a stale listing, or a file "
-                  "added later), so readers would not see its rows. If it belongs to the "
-                  "table, bring back any cleaned inputs with `skepctl trash restore`, move "
-                  "the covering output out of the table, run `skepctl accept-files` if "
-                  "Skep serves the table, and compact again; if not, move it out",
+                  "added later), so readers would not see its rows",
                   because));
 }
 

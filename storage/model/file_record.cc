@@ -25,9 +25,7 @@ void FileRecord::Add(const std::string& path, const RecordedFile& file) {
 
 absl::Status ChecksumMismatch(const std::string& path, std::string_view part) {
   return MakeError(ErrorReason::kCorruptFile,
-                   Printable(path) + ": " + std::string(part) +
-                       " does not match its checksum. Put a good copy back from a backup; "
-                       "`skepctl check` on the table's directory shows the other ways out",
+                   Printable(path) + ": " + std::string(part) + " does not match its checksum",
                    {{"path", path}, {kMismatchKey, "mismatch"}});
 }
 

@@ -48,15 +48,6 @@ struct RecordedFile {
   friend bool operator==(const RecordedFile&, const RecordedFile&) = default;
 };
 
-// What tells a table's own directories from another system's.
-struct IssuedWriteIds {
-  // None if there is nothing to compare with, as for a replica, whose files precede their ids.
-  WriteId next = {};
-  // Until the sweeper has listed the whole table: the first write id of each period in which it was
-  // used unchecked, and when that period began by the storage's clock.
-  std::map<int64_t, Timestamp> early = {};
-};
-
 // The files that the server knows one partition, or one unpartitioned table, to have. It includes
 // replaced files until they are cleaned.
 struct FileRecord {
@@ -66,14 +57,16 @@ struct FileRecord {
   IdSet unrecorded;
   FileChecksums checksums = {};
   std::set<std::string> damaged = {};  // files whose contents were wrong when last read
-  IssuedWriteIds issued = {};
+  // A directory with this id or a higher one is another system's. None if there is nothing to
+  // compare with, as for a replica, whose files precede their ids.
+  WriteId next_write_id = {};
   FileTimes times = {};
 
   // Fastest in the order of the paths.
   void Add(const std::string& path, const RecordedFile& file);
 };
 
-// kCorruptFile, with the way out.
+// kCorruptFile.
 absl::Status ChecksumMismatch(const std::string& path, std::string_view part = "the file");
 bool IsChecksumMismatch(const absl::Status& status);
 

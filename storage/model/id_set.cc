@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "storage/base/text.h"
+
 namespace skep {
 
 std::vector<IdSet::Interval>::const_iterator IdSet::Reaching(int64_t id) const {
@@ -73,6 +75,23 @@ std::vector<int64_t> IdSet::Ids() const {
   std::vector<int64_t> ids;
   for (const Interval& interval : intervals_) {
     for (int64_t id = interval.first - 1; id < interval.last;) ids.push_back(++id);
+  }
+  return ids;
+}
+
+std::string FormatRanges(const IdSet& ids) {
+  return JoinText(ids.intervals(), ",", [](const IdSet::Interval& one) {
+    return std::to_string(one.first) + (one.last > one.first ? "-" + std::to_string(one.last) : "");
+  });
+}
+
+std::optional<IdSet> ParseRanges(std::string_view text) {
+  IdSet ids;
+  for (const std::string_view range : SplitText(text, ',')) {
+    const int64_t first = ParseInt64(range.substr(0, range.find('-'))).value_or(0);
+    const int64_t last = ParseInt64(range.substr(range.find('-') + 1)).value_or(0);
+    if (first < 1 || last < first || last == INT64_MAX) return std::nullopt;
+    ids.AddRange(first, last);
   }
   return ids;
 }

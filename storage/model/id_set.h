@@ -2,6 +2,9 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 namespace skep {
@@ -56,5 +59,10 @@ class IdSet {
 
   std::vector<Interval> intervals_;
 };
+
+// "5,7-9"
+std::string FormatRanges(const IdSet& ids);
+// The reverse, for positive ids.
+std::optional<IdSet> ParseRanges(std::string_view text);
 
 }  // namespace skep

@@ -48,7 +48,7 @@ std::string ReplicaAttachmentKey(uint64_t store) {
 std::string AdviceOnReplicas(const std::vector<std::string>& endpoints) {
   if (endpoints.empty()) return "";
   return "the replica at " + Printable(JoinText(endpoints, " or ")) +
-         " may have the last good copy of a missing or changed file; copy it back from there";
+         " may have the last good copy of a missing or changed file; give its directory as --from";
 }
 
 std::optional<ReplicaSource> SourceOfReplica(const TableRow& table) {

@@ -69,8 +69,8 @@ class Collector {
       if (name.kind != acid::FileKind::kOriginal) {
         return MalformedError(path,
                               "is not named as Hive names a data file (000001_0, 000001_0_copy_2): "
-                              "its rows have no bucket, so no row ids. Move it out of the table; "
-                              "unless it is a copy, add it with `skepctl load`");
+                              "its rows have no bucket, so no row ids. Only `skepctl load` can add "
+                              "such a file");
       }
       SKEP_RETURN_IF_ERROR(AddSynthetic(std::move(file), name, 0, 0, &counts));
     }
@@ -135,7 +135,7 @@ class Collector {
     if (file.dir->kind != acid::DirKind::kDeleteDelta) return absl::OkStatus();
     return CorruptError(file.path,
                         "an empty file in a delete delta (RW-7): no writer leaves one, and its "
-                        "deleted rows would reappear; restore it from a backup");
+                        "deleted rows would reappear");
   }
 
   absl::Status AddAcidFile(SourceFile file, const acid::DataFileName& name) {
@@ -234,8 +234,7 @@ absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
     if (entry.name == acid::kUnfinishedFile) {
       return MalformedError(fs::ParentPath(entry.path),
                             "is the unfinished output of a compaction, whose transaction has not "
-                            "committed; wait for the compaction, or remove the directory if it "
-                            "was interrupted");
+                            "committed; it is still running, or was interrupted");
     }
     entry.skip = IsSkippedEntry(entry);
     if (entry.skip || entry.kind == fs::EntryKind::kDirectory) return absl::OkStatus();
@@ -253,9 +252,7 @@ absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::st
     for (std::string up = fs::ParentPath(file); !up.empty(); up = fs::ParentPath(up)) {
       if (!acid::IsAcidDirName(fs::BaseName(up))) continue;
       if (files.front().starts_with(up + "/") && files.back().starts_with(up + "/")) continue;
-      return MalformedError(
-          fs::JoinPath(dir, up),
-          "is a base or delta inside another one; if it is a copy, move it out of the table");
+      return MalformedError(fs::JoinPath(dir, up), "is a base or delta inside another one");
     }
   }
   return absl::OkStatus();

@@ -57,8 +57,7 @@ absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
   if (!is_orc) {
     return MakeError(ErrorReason::kNotSupported,
                      fmt::format("{} is not an ORC file: full-ACID tables hold only ORC. For "
-                                 "another kind of table, give its DDL with --ddl; if the file is "
-                                 "not table data, move it out",
+                                 "another kind of table, give its DDL with --ddl",
                                  Printable(path)),
                      {{"path", path}, {"what", "format"}});
   }

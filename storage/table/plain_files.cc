@@ -94,7 +94,7 @@ absl::Status BlameFormat(const absl::Status& status,
   return format::UnsupportedFile(
       path,
       fmt::format("is in the format {}, not {}; check the format in the DDL of the table or "
-                  "partition, or move the file out",
+                  "partition",
                   found == FileFormat::kOther ? "SequenceFile or RCFile" : FileFormatName(found),
                   FileFormatName(expected)));
 }

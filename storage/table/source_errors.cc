@@ -6,6 +6,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 
 namespace skep::table {
 
@@ -27,11 +28,21 @@ absl::Status GoneIfNotFound(const absl::Status& status, const std::string& path)
 
 absl::Status MissingIfNotFound(const absl::Status& status, const std::string& dir) {
   if (!absl::IsNotFound(status) || ReasonOf(status) != ErrorReason::kUnspecified) return status;
-  return MalformedError(
-      dir,
-      "is missing: the directory was removed outside Skep, or its partition was "
-      "declared by a transaction that wrote nothing; restore it, or create an "
-      "empty directory to read it as empty, and accept any lost files with `skepctl accept-files`");
+  return MalformedError(dir,
+                        "is missing: the directory was removed outside Skep, or its partition was "
+                        "declared by a transaction that wrote nothing");
+}
+
+bool IsDamage(const absl::Status& status) {
+  const ErrorReason reason = ReasonOf(status);
+  return reason == ErrorReason::kMalformedDirectory || reason == ErrorReason::kCorruptFile ||
+         (reason == ErrorReason::kNotSupported && MetadataOf(status)["what"] == "format");
+}
+
+absl::Status WithRepair(const absl::Status& status,
+                        const TableName& table,
+                        const std::string& partition) {
+  return IsDamage(status) ? WithRemedy(status, RepairCommand(table, partition)) : status;
 }
 
 absl::Status LegacyError(const std::string& path, std::string_view evidence) {

@@ -7,6 +7,8 @@
 
 #include <absl/status/status.h>
 
+#include "storage/model/names.h"
+
 namespace skep::table {
 
 absl::Status MalformedError(const std::string& path, std::string_view what);
@@ -18,5 +20,12 @@ absl::Status GoneIfNotFound(const absl::Status& status, const std::string& path)
 absl::Status MissingIfNotFound(const absl::Status& status, const std::string& dir);
 absl::Status LegacyError(const std::string& path, std::string_view evidence);
 absl::Status CorruptError(const std::string& path, std::string_view what);
+
+// Whether a reader's error blames what is in a directory.
+bool IsDamage(const absl::Status& status);
+// Gives such an error its remedy. Only for a table whose files the daemon keeps.
+absl::Status WithRepair(const absl::Status& status,
+                        const TableName& table,
+                        const std::string& partition);
 
 }  // namespace skep::table

@@ -323,7 +323,9 @@ absl::Status AboutTarget(const absl::Status& status, const Session& target) {
   if (absl::IsUnavailable(status)) where += " (check --to, and that skepd is running there)";
   if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status))
     where += " (--to-token-file gives its token)";
-  return Annotate(status, where);
+  absl::Status annotated = Annotate(status, where);
+  annotated.SetPayload(kAboutTargetPayload, {});
+  return annotated;
 }
 
 absl::StatusOr<std::vector<ReplicatedTable>> ReplicateTables(Session& source,

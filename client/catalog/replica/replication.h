@@ -52,5 +52,7 @@ absl::StatusOr<std::vector<TableInfo>> PromoteReplicas(Session& session,
 
 // Names the target in its error, since a caller takes any other for the source's.
 absl::Status AboutTarget(const absl::Status& status, const Session& target);
+// Marks such an error, which may have no metadata.
+inline constexpr char kAboutTargetPayload[] = "skep.v1/target";
 
 }  // namespace skep::client

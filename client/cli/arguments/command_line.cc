@@ -106,7 +106,7 @@ void GroupCommands(CLI::App& app) {
   constexpr std::pair<const char*, std::string_view> kGroups[] = {
       {"Looking at the server", "status show explain describe watch doctor"},
       {"Reading and writing rows", "sql read read-splits ingest load truncate erase"},
-      {"Files", "dump orc check compact-dir accept-files accept-warehouse trash"},
+      {"Files", "dump orc check compact-dir repair accept-files accept-warehouse trash"},
       {"Compactions, transactions and locks", "compact cancel abort release"},
       {"Databases, tables and partitions", "create alter rename move set add drop"},
       {"Existing tables", "register import export replicate promote iceberg upgrade-check"},

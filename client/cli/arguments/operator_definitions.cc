@@ -150,10 +150,37 @@ void DefineOperations(const CommandGroup& app) {
                   "Looks for trouble on the server and says what to do about it.\n\nExample:\n  "
                   "skepctl doctor\n",
                   [](CLI::App& command, auto& options) {
-                    command.add_flag("--all",
-                                     options.all,
-                                     "look at the files of all tables now, however many there are");
+                    CLI::Option* const quick = command.add_flag(
+                        "--quick", options.quick, "look only at the files of the smallest tables");
+                    command
+                        .add_flag("--all", options.all, "look at the files of all tables (default)")
+                        ->excludes(quick);
                   });
+  app.Add<Repair>(
+      "repair",
+      "Makes a damaged or refused table readable again. Shows a plan and asks; deletes "
+      "nothing.\n\nExamples:\n  skepctl repair sales.orders --dry-run\n"
+      "  skepctl repair sales.orders/day=2024-01-31 --from /backup/warehouse\n",
+      [](CLI::App& command, auto& options) {
+        command.add_option("table", options.target, "DB.TABLE[/PARTITION]")->required();
+        command
+            .add_option("--from",
+                        options.from,
+                        "a backup or replica of the table's directory, or of the warehouse")
+            ->type_name("DIR")
+            ->allow_extra_args(false);
+        command
+            .add_option("--committed",
+                        options.committed,
+                        "unknown writes to keep: all, or ids such as 5,7-9")
+            ->type_name("WRITES");
+        command.add_option("--aborted", options.aborted, "unknown writes to set aside")
+            ->type_name("WRITES");
+        command.add_flag(
+            "--accept-loss", options.accept_loss, "go on although rows cannot be recovered");
+        command.add_flag(
+            "--strays", options.strays, "also set aside the files that readers only warn of");
+      });
   app.Add<AcceptFiles>(
       "accept-files",
       "Accepts that files of a table are missing, changed or new, so that it can be read again. "

@@ -225,10 +225,7 @@ std::string DescribeFormer(const client::FailbackPlan& plan, Json& reply) {
         Json{{"table", aside.ToString()}, {"ownWriteIds", nullptr}});
     std::string what = table.view ? "a view" : "it may have writes that only the first site has";
     if (own && !table.view) {
-      const std::string ids = JoinText(own->intervals(), ",", [](const IdSet::Interval& range) {
-        return range.first == range.last ? std::to_string(range.first)
-                                         : fmt::format("{}-{}", range.first, range.last);
-      });
+      const std::string ids = FormatRanges(*own);
       entry["ownWriteIds"] = ids;
       what = ids.empty() ? "all its writes were replicated"
                          : "it may have the only copy of the write ids " + ids;

@@ -11,6 +11,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/row_order.h"
+#include "storage/model/remedy.h"
 
 namespace skep::cli {
 namespace {
@@ -293,9 +294,9 @@ class Compaction {
     return std::to_string(queue_.size()) + " compactions go";
   }
   std::string Reattach() const {
-    return "To wait again: skepctl compact " + resource_.ToString() + " --type " + type_ +
-           (options_.buckets > 0 ? " --buckets " + std::to_string(options_.buckets) : "") +
-           " --wait; to check: skepctl show compactions " + resource_.ToString();
+    return "To wait again: skepctl compact " + ShellWord(resource_.ToString()) + " --type " +
+           type_ + (options_.buckets > 0 ? " --buckets " + std::to_string(options_.buckets) : "") +
+           " --wait; to check: skepctl show compactions " + ShellWord(resource_.ToString());
   }
 
   Run& run_;

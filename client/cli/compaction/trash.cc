@@ -15,6 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 #include "storage/model/table.h"
 #include "storage/table/partition_walk.h"
 
@@ -46,8 +47,7 @@ absl::StatusOr<std::string> ResolveTrashTarget(Run& run, const std::string& targ
       run.Say(
           "note: dropped and expired partitions of an external table are in the batches of "
           "`skepctl trash list " +
-          Printable(fs::ParentPath(table.location)) +
-          "`; to get one back, move its directory out of the batch");
+          ShellWord(fs::ParentPath(table.location)) + "`");
     }
   }
   return run.io().fs.Canonical(dir);
@@ -190,7 +190,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   }
   if (batches.empty()) {
     return absl::NotFoundError(dir + " has no trash batch " + options.batch +
-                               "; see skepctl trash list " + options.target);
+                               "; see skepctl trash list " + ShellWord(options.target));
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"batches", batches}, {"dryRun", dry_run}}, text));
   if (options.batch.ends_with("-dropped")) {
@@ -198,7 +198,9 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
         "note: add a table with `skepctl register table`; if it has a .write-ids file, give its "
         "text as --write-ids, or aborted rows may be read");
   } else if (options.to.empty()) {
-    run.Say("note: readers use these files only while the compaction's output is not in the table");
+    run.Say(
+        "note: readers skip these files while the compaction's output is there; `skepctl repair` "
+        "undoes a damaged one");
   }
   return kDone;
 }

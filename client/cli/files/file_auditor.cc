@@ -9,10 +9,10 @@
 
 namespace skep::cli {
 
-absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(
-    const TableName& table,
-    const std::string& partition,
-    const std::vector<std::string>& suspects) {
+absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(const TableName& table,
+                                                          const std::string& partition,
+                                                          const std::vector<std::string>& suspects,
+                                                          bool as_reader) {
   constexpr int kMaxSuspects = 1'000;
   v1::CheckFilesRequest request;
   for (const std::string& path : suspects) {
@@ -20,6 +20,7 @@ absl::StatusOr<v1::CheckFilesResponse> FileAuditor::Check(
   }
   *request.mutable_table() = ProtoName(table);
   request.set_partition(partition);
+  request.set_as_reader(as_reader);
   absl::StatusOr<v1::CheckFilesResponse> reply = run_->Call(request);
   if (absl::IsUnimplemented(reply.status())) return v1::CheckFilesResponse();
   return reply;

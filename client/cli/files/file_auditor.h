@@ -18,8 +18,9 @@ class FileAuditor {
   // all. The server reads `suspects`, which are relative to the table, whole.
   absl::StatusOr<v1::CheckFilesResponse> Check(const TableName& table,
                                                const std::string& partition = "",
-                                               const std::vector<std::string>& suspects = {});
-  // The same, but makes the record match.
+                                               const std::vector<std::string>& suspects = {},
+                                               bool as_reader = false);
+  // Makes the record match.
   absl::StatusOr<v1::CheckFilesResponse> Accept(const TableName& table,
                                                 const std::string& partition);
 

@@ -79,15 +79,22 @@ void CheckAgainstServer(Run& run,
   const auto& [table, partition] = registered;
   const auto suspects = FindSuspectFiles(run, table, partition);
   const TableName name{table.name().database(), table.name().table()};
-  const auto reply =
-      suspects.ok() ? FileAuditor(run).Check(name, partition, *suspects) : suspects.status();
+  const auto reply = suspects.ok()
+                         ? FileAuditor(run).Check(name, partition, *suspects, /*as_reader=*/true)
+                         : suspects.status();
+  if (ReasonOf(reply.status()) == ErrorReason::kTableAheadOfStore) {
+    report.problems.push_back({MetadataOf(reply.status())["path"], MessageOf(reply.status())});
+    return;
+  }
   if (!reply.ok()) {
     report.warnings.push_back(
         {directory, "the server cannot verify the files: " + MessageOf(reply.status())});
     return;
   }
   for (const v1::FileProblem& problem : reply->problems()) {
-    if (problem.kind() == v1::FileProblem::KIND_CHANGED) {  // the server knows the ways out
+    if (problem.kind() == v1::FileProblem::KIND_CHANGED ||
+        problem.kind() == v1::FileProblem::KIND_UNREADABLE) {
+      // The server knows the remedy.
       std::erase_if(report.problems, [&](const auto& own) { return own.path == problem.path(); });
     }
     report.problems.push_back({problem.path(), problem.message()});

@@ -10,20 +10,6 @@
 namespace skep::cli {
 namespace {
 
-absl::StatusOr<std::vector<std::string>> PartitionNamesUnder(Run& run,
-                                                             const v1::Table& table,
-                                                             const std::string& partition) {
-  if (table.partition_columns().empty()) return std::vector<std::string>{""};
-  v1::ListPartitionsRequest request;
-  *request.mutable_table() = table.name();
-  SKEP_ASSIGN_OR_RETURN(const auto listed, run.List(request));
-  std::vector<std::string> names;
-  for (const std::string& name : listed.partitions()) {
-    if (partition.empty() || fs::IsInside("/" + partition, "/" + name)) names.push_back(name);
-  }
-  return names;
-}
-
 void AddSuspects(fs::FileSystem& fs,
                  const v1::Table& table,
                  TableKind kind,
@@ -42,6 +28,20 @@ void AddSuspects(fs::FileSystem& fs,
 }
 
 }  // namespace
+
+absl::StatusOr<std::vector<std::string>> PartitionNamesUnder(Run& run,
+                                                             const v1::Table& table,
+                                                             const std::string& partition) {
+  if (table.partition_columns().empty()) return std::vector<std::string>{""};
+  v1::ListPartitionsRequest request;
+  *request.mutable_table() = table.name();
+  SKEP_ASSIGN_OR_RETURN(const auto listed, run.List(request));
+  std::vector<std::string> names;
+  for (const std::string& name : listed.partitions()) {
+    if (partition.empty() || fs::IsInside("/" + partition, "/" + name)) names.push_back(name);
+  }
+  return names;
+}
 
 absl::StatusOr<std::vector<std::string>> FindSuspectFiles(Run& run,
                                                           const v1::Table& table,

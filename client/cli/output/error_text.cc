@@ -2,24 +2,23 @@
 
 #include <absl/strings/match.h>
 
+#include "client/catalog/replica/replication.h"
 #include "client/cli/version.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
-#include "storage/model/file_record.h"
+#include "storage/model/remedy.h"
 
 namespace skep::cli {
 namespace {
 
 // What to try, where the reason alone says it.
 std::string_view Remedy(const absl::Status& status) {
-  const ErrorReason reason = ReasonOf(status);
-  switch (reason) {
+  if (!RemedyOf(status).empty()) return "";  // the message ends with it
+  switch (ReasonOf(status)) {
     case ErrorReason::kNoSuchTxn:
       return "Open ones: skepctl show transactions.";
     case ErrorReason::kNoSuchLock:
       return "Held and waiting ones: skepctl show locks.";
-    case ErrorReason::kNoSuchCompaction:
-      return "All of them: skepctl show compactions.";
     case ErrorReason::kTxnAborted:
     case ErrorReason::kWriteConflict:
     case ErrorReason::kSnapshotTooOld:
@@ -31,30 +30,17 @@ std::string_view Remedy(const absl::Status& status) {
       return "List the current state (skepctl show tables), then watch without --after.";
     case ErrorReason::kStoreBusy:
     case ErrorReason::kShuttingDown:
-    case ErrorReason::kOverloaded:
-    case ErrorReason::kTooManyOpenTxns:
       return "Try again in a moment.";
     case ErrorReason::kCorruptStore:
     case ErrorReason::kCorruptFile:
-      if (IsChecksumMismatch(status)) return "Nothing was changed.";  // its message has the advice
       return "Nothing was changed. Restore the file from a backup or a replica.";
     case ErrorReason::kMalformedDirectory:
-      if (absl::StrContains(status.message(), "`skepctl ")) return "Nothing was changed.";
-      return "Nothing was changed. Restore missing files from a backup, or move foreign ones out.";
+      return "Nothing was changed.";
     case ErrorReason::kInternal:
       return "This is a bug in Skep. Please report it with this line.";
     default:
       return "";
   }
-}
-
-// Whether the message already advises the remedy's retry or command.
-bool SaysIt(std::string_view message, std::string_view remedy) {
-  if (remedy.starts_with("Try again")) return message.find("try again") != std::string_view::npos;
-  const size_t at = remedy.find("skepctl ");
-  if (at == std::string_view::npos) return false;
-  const std::string_view command = remedy.substr(at);
-  return message.find(command.substr(0, command.find('.'))) != std::string_view::npos;
 }
 
 std::string ShownMessage(const absl::Status& status) {
@@ -86,10 +72,9 @@ std::string ErrorText(std::string_view what,
   const std::string message = ShownMessage(status);
   if (!message.empty()) text += ": " + Sentence(message);
   std::string_view remedy = Remedy(status);
-  if (SaysIt(message, remedy)) remedy = "";
   std::string connection;
   if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
-      !absl::StrContains(message, "skepd is running")) {
+      !status.GetPayload(client::kAboutTargetPayload)) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";

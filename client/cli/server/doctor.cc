@@ -8,8 +8,10 @@
 
 #include "client/cli/commands.h"
 #include "client/cli/files/file_auditor.h"
+#include "client/cli/files/suspect_files.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output/progress_line.h"
 #include "client/cli/version.h"
 #include "client/table/check_spelling.h"
 #include "proto/wire/root_wire.h"
@@ -20,6 +22,7 @@
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/history/retention.h"
+#include "storage/model/remedy.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/inspect/faulty_indexes.h"
 
@@ -32,6 +35,8 @@ struct Finding {
   std::string check;
   std::string problem;
   std::string remedy;
+  std::string severity = "warning";
+  std::string command = {};
 };
 
 bool HasStruct(const v1::Table& table) {
@@ -85,15 +90,18 @@ class Examination {
     return absl::OkStatus();
   }
 
-  // Takes the smallest tables, as many as take about a second on a local disk.
+  // Unless `all`, takes the smallest tables, as many as take about a second on a local disk.
   absl::Status CheckTables(bool all) {
     constexpr int64_t kMostPartitions = 1000, kLeastPerTable = 3;
     SKEP_ASSIGN_OR_RETURN(const auto listed, run_.List(v1::ListTablesRequest()));
     std::vector<const v1::Table*> tables(listed.tables().pointer_begin(),
                                          listed.tables().pointer_end());
     std::ranges::stable_sort(tables, {}, &v1::Table::partition_count);
-    int64_t partitions = 0, skipped = 0;
+    int64_t partitions = 0, skipped = 0, done = 0;
     for (const v1::Table* table : tables) {
+      place_ =
+          fmt::format("checking table {} of {}: {}", ++done, tables.size(), TableOf(table->name()));
+      progress_.Show(place_);
       if (table->kind() == v1::TABLE_KIND_EXTERNAL && !HasStruct(*table)) continue;
       partitions += std::max(table->partition_count(), kLeastPerTable);
       if (!all && partitions > kMostPartitions) {
@@ -103,18 +111,45 @@ class Examination {
         SKEP_RETURN_IF_ERROR(CheckFieldSpelling(*table));
       }
     }
+    progress_.Clear();
     if (skipped > 0)
       run_.Say("note: for " + Counted(skipped, "table") +
                ", this shows only what the daemon's own check of files has found; `skepctl "
-               "doctor --all` looks at every file now");
+               "doctor` without --quick looks at every file now");
     return absl::OkStatus();
+  }
+
+  // In calls of about a second each.
+  absl::StatusOr<v1::CheckFilesResponse> CheckPartitions(const v1::Table& table) {
+    constexpr size_t kMostPerCall = 1000;
+    v1::CheckFilesResponse all;
+    SKEP_ASSIGN_OR_RETURN(const auto names, PartitionNamesUnder(run_, table, ""));
+    for (size_t next = 0, count = 8; next < names.size();) {
+      if (next > 0)
+        progress_.Show(fmt::format("{}, partition {} of {}", place_, next + 1, names.size()));
+      v1::CheckFilesRequest request;
+      *request.mutable_table() = table.name();
+      request.set_as_reader(true);
+      for (const size_t end = std::min(names.size(), next + count); next < end; ++next)
+        request.add_partitions(names[next]);
+      const MonoTime began = run_.io().clock.MonoNow();
+      const auto reply = patient_->Call(std::move(request));
+      if (absl::IsUnimplemented(reply.status())) break;  // it keeps no record
+      SKEP_RETURN_IF_ERROR(reply.status());
+      all.mutable_problems()->MergeFrom(reply->problems());
+      all.set_problem_count(all.problem_count() + reply->problem_count());
+      if (!reply->as_reader()) break;  // an older server has checked them all
+      const bool was_quick = run_.io().clock.MonoNow() - began < std::chrono::seconds(1);
+      count = std::clamp<size_t>(was_quick ? 2 * count : count / 2, 1, kMostPerCall);
+    }
+    return all;
   }
 
   absl::Status CheckFiles(const v1::Table& table) {
     constexpr int kProblemsPerTable = 5;
     if (table.kind() == v1::TABLE_KIND_EXTERNAL) return absl::OkStatus();
     const TableName name{table.name().database(), table.name().table()};
-    const auto reply = auditor_.Check(name);
+    const auto reply = CheckPartitions(table);
     // The server reports a table that this, its first use, has suspended.
     if (ReasonOf(reply.status()) == ErrorReason::kNoSuchTable ||
         ReasonOf(reply.status()) == ErrorReason::kTableAheadOfStore ||
@@ -123,7 +158,7 @@ class Examination {
     if (!reply.ok()) {
       Add("files",
           "the files of " + name.ToString() + " cannot be verified: " + MessageOf(reply.status()),
-          "skepctl check " + table.location());
+          "skepctl check " + ShellWord(table.location()));
       return absl::OkStatus();
     }
     const auto& problems = reply->problems();
@@ -131,10 +166,19 @@ class Examination {
         problems.empty() ? "" : auditor_.AdviseOnReplicas(name).value_or("");
     for (int i = 0; i < std::min(problems.size(), kProblemsPerTable); ++i) {
       damaged_.insert(name.ToString());
-      Add("files",
-          problems[i].message(),
-          "`skepctl accept-files " + name.ToString() + " --dry-run` lists all differences" +
-              (replicas.empty() ? "" : "; " + replicas));
+      const std::string command = RepairCommand(name, problems[i].partition());
+      findings_.push_back({"files",
+                           problems[i].message(),
+                           replicas.empty() ? command : command + " (" + replicas + ")",
+                           "critical",
+                           command});
+    }
+    if (const int64_t more = reply->problem_count() - kProblemsPerTable; more > 0) {
+      findings_.push_back({"files",
+                           fmt::format("{} has {} more", name.ToString(), Counted(more, "problem")),
+                           RepairCommand(name),
+                           "critical",
+                           RepairCommand(name)});
     }
     if (const absl::Status checked = problems.empty() ? CheckRowIndexes(table) : absl::OkStatus();
         !checked.ok())
@@ -181,12 +225,10 @@ class Examination {
     *list.mutable_table() = table.name();
     SKEP_ASSIGN_OR_RETURN(const auto listed, run_.Call(std::move(list)));
     for (const auto& entry : listed.directories()) {
-      if (entry.role() != v1::ListDirectoriesResponse::ROLE_FOREIGN || entry.bytes() == 0 ||
-          !entry.reason().starts_with("not read"))
-        continue;
+      if (!entry.stray() || entry.bytes() == 0) continue;
       add(fs::JoinPath(PartitionDirectory(table.location(), entry.partition()), entry.name()) +
               " is " + entry.reason(),
-          "move it out of the warehouse");
+          "delete it, or load it into the table");
     }
     v1::EraseHistoryRequest question;
     *question.mutable_table() = table.name();
@@ -266,6 +308,9 @@ class Examination {
 
   Run& run_;
   FileAuditor auditor_{run_};
+  PatientRun patient_{run_};
+  ProgressLine progress_{run_};
+  std::string place_;  // the table that is being checked, for `progress_`
   const v1::GetStatusResponse status_;
   const Timestamp now_;  // the server's
   std::vector<Finding> findings_;
@@ -277,12 +322,16 @@ class Examination {
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options) {
   SKEP_ASSIGN_OR_RETURN(auto status, run.Call(v1::GetStatusRequest()));
   SKEP_ASSIGN_OR_RETURN(const auto findings,
-                        Examination(run, std::move(status)).Findings(options.all));
+                        Examination(run, std::move(status)).Findings(!options.quick));
   std::string text = findings.empty() ? "no problems found\n" : "";
   Json json = Json::array();
-  for (const auto& [check, problem, remedy] : findings) {
+  for (const auto& [check, problem, remedy, severity, command] : findings) {
     text += fmt::format("{}: {}\n  {}\n", check, Printable(problem), Printable(remedy));
-    json.push_back({{"check", check}, {"problem", problem}, {"remedy", remedy}});
+    json.push_back({{"check", check},
+                    {"problem", problem},
+                    {"remedy", remedy},
+                    {"severity", severity},
+                    {"command", command}});
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"findings", json}}, text));
   return findings.empty() ? kDone : kProblemsFound;

@@ -47,6 +47,8 @@ SKEP_RPC(LockService, ListLocks);
 SKEP_RPC(LockService, ReleaseLock);
 SKEP_RPC(SessionService, BeginTransaction);  // over a stream only
 SKEP_RPC(TableService, AcceptFiles);
+SKEP_RPC(TableService, ListForeignWrites);
+SKEP_RPC(TableService, AdoptForeignWrites);
 SKEP_RPC(TableService, AllocateWriteIds);
 SKEP_RPC(TableService, CheckFiles);
 SKEP_RPC(TableService, CommitReplicas);

@@ -74,9 +74,9 @@ class ContentAudit {
  private:
   absl::Status Read(const FileRow& row) {
     const table::FileToVerify file = FileToVerifyOf(table_, row);
-    if (std::ranges::count(report_.problems, file.path, &AuditReport::Problem::path) > 0) {
-      return absl::OkStatus();
-    }
+    const auto known = std::ranges::find(report_.problems, file.path, &AuditReport::Problem::path);
+    const bool is_known = known != report_.problems.end();
+    if (is_known && known->kind != table::FileProblem::Kind::kUnreadable) return absl::OkStatus();
     const absl::StatusOr<fs::FileInfo> info = fs_.Stat(file.path);
     if (!info.ok() && !absl::IsNotFound(info.status())) return info.status();
     if (!info.ok() || !HasRecordedSize(file, *info)) {
@@ -89,6 +89,10 @@ class ContentAudit {
       return absl::OkStatus();
     }
     if (ReasonOf(checksum.status()) != ErrorReason::kCorruptFile) return checksum.status();
+    if (is_known) {
+      report_.problems.erase(known);
+      --report_.problem_count;
+    }
     const table::FileProblem problem = DescribeChangedFile(fs_, table_, row);
     if (accepts_) {
       SKEP_RETURN_IF_ERROR(Accept(row, file, problem));

@@ -26,7 +26,7 @@ std::optional<FileRow> EntryOfCorruptFile(const absl::Status& error,
                                           const TableRow& table,
                                           const FileRecord& record);
 
-// For a file whose contents are wrong. Looks in its directory for the ways out.
+// For a file whose contents are wrong.
 table::FileProblem DescribeChangedFile(fs::FileSystem& fs,
                                        const TableRow& table,
                                        const FileRow& row);

@@ -7,14 +7,15 @@
 
 #include "server/duties/abandoned_work.h"
 #include "server/duties/ask.h"
-#include "server/duties/checks/table_survey.h"
+#include "server/duties/checks/foreign_directories.h"
 #include "server/duties/table_facts.h"
 #include "server/state/compaction/compactions.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/checks/reader_check.h"
 #include "storage/model/errors.h"
-#include "storage/table/record/foreign_writes.h"
+#include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -214,11 +215,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
       const std::string& name = record.partition;
       const bool was_damaged = batch.damaged.contains(name);
       AuditMode mode = request_.mode;
-      if (mode == AuditMode::kRecord && (was_damaged || request_.verify.contains(name))) {
-        mode = AuditMode::kVerify;
-      }
+      if (mode == AuditMode::kRecord && request_.verify.contains(name)) mode = AuditMode::kVerify;
+      if (mode != AuditMode::kAccept && was_damaged) mode = AuditMode::kOpen;
       if (mode == AuditMode::kRecord && record.unrecorded.empty()) continue;
-      absl::StatusOr<PartitionAudit> audit = AuditPartition(fs_, batch.view, record, mode);
+      absl::StatusOr<PartitionAudit> audit =
+          AuditPartition(fs_, batch.view, record, mode, request_.planned);
       if (!audit.ok()) {
         GiveUp(name, audit.status());
         continue;
@@ -227,7 +228,7 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
         report_.unseen.insert(name);
       }
       const state::RecordUpdate& update = audit->update;
-      if (was_damaged || !audit->foreign.ok() || !audit->problems.empty() || !update.put.empty() ||
+      if (was_damaged || audit->may_be_foreign || !audit->problems.empty() || !update.put.empty() ||
           !update.erase.empty()) {
         audits.push_back(*std::move(audit));
       }
@@ -240,14 +241,16 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
   void Apply(Batch batch, std::vector<PartitionAudit> examined, int attempt) {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
     const CommitSeq seq = batch.view.write_ids.seq;
+    const TableRow listed = batch.view.table;
     Ask<bool>(
         port_,
         executor_,
-        [table = request_.table, accepts = request_.mode == AuditMode::kAccept, seq, audits](
+        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
-          SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(table));
+          SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(listed.id));
           for (const PartitionAudit& audit : *audits)
-            SKEP_RETURN_IF_ERROR(SuspendIfAhead(state, table, audit.foreign));
+            SKEP_RETURN_IF_ERROR(
+                SuspendIfAhead(state, listed, audit.update.partition, audit.listing));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
           const bool stale = changed || now.table.cleaned_seq > seq;
@@ -277,11 +280,9 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     constexpr int kMaxAttempts = 5;
     if (!names.empty() && attempt < kMaxAttempts) return Fetch(std::move(names), attempt + 1);
     for (const std::string& name : names) {
-      GiveUp(
-          name,
-          MakeError(
-              ErrorReason::kStoreBusy,
-              "the table is being cleaned or changed, so its files cannot be verified; try again"));
+      GiveUp(name,
+             MakeError(ErrorReason::kStoreBusy,
+                       "the table is being cleaned or changed, so its files cannot be verified"));
     }
     NextBatch();
   }
@@ -336,39 +337,45 @@ void AddKnownDamage(fs::FileSystem& fs,
   }
 }
 
-// Sets `listing` and `foreign` of the audit. Returns false if the directory is missing.
-absl::StatusOr<bool> ListAndCheckIds(fs::FileSystem& fs,
-                                     const state::TableView& view,
-                                     const FileRecord& record,
-                                     PartitionAudit& audit) {
-  absl::StatusOr<acid::Listing> listed =
-      table::ListDirectory(fs, PartitionDirectory(view.table.location, record.partition));
-  if (absl::IsNotFound(listed.status())) return false;
-  SKEP_ASSIGN_OR_RETURN(audit.listing, std::move(listed));
-  audit.foreign =
-      table::ForeignWriteCheck(fs, view.table, view.write_ids, record).Run(audit.listing);
-  if (ReasonOf(audit.foreign) != ErrorReason::kTableAheadOfStore)
-    SKEP_RETURN_IF_ERROR(audit.foreign);
-  return true;
+// Adds a reader's refusal as a problem, if it blames the directory.
+absl::Status AskReader(fs::FileSystem& fs,
+                       const state::TableView& view,
+                       const FileRecord& record,
+                       PartitionAudit& audit) {
+  const TableRow& table = view.table;
+  const std::string dir = PartitionDirectory(table.location, record.partition);
+  SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(table));
+  options.record = record;
+  const absl::Status refusal =
+      compact::OpenAsReader(fs, dir, view.write_ids, VisibilityOf(table, view.txns), options)
+          .status();
+  if (!table::IsDamage(refusal)) return refusal;
+  audit.problems.push_back(table::UnreadableFile(dir, refusal));
+  audit.update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
+  return absl::OkStatus();
 }
 
 absl::Status PrepareAcceptance(fs::FileSystem& fs,
                                const TableRow& table,
                                const PartitionAudit& audit,
-                               bool is_present) {
+                               bool is_present,
+                               const std::vector<std::string>& planned) {
   const std::string dir = PartitionDirectory(table.location, audit.update.partition);
   for (const table::FileProblem& problem : audit.problems) {
-    if (!problem.CanBeAccepted()) return problem.ToStatus(dir, table.name, audit.update.partition);
+    const auto has_it = [&](const std::string& path) {
+      return fs::IsInside("/" + path, "/" + problem.path);
+    };
+    if (planned.empty() ? !problem.CanBeAccepted() : std::ranges::none_of(planned, has_it))
+      return problem.ToStatus(dir, table.name, audit.update.partition);
   }
   return is_present ? absl::OkStatus() : CreatePartitionDirectory(fs, table, dir);
 }
 
-}  // namespace
-
-absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
-                                              const state::TableView& view,
-                                              const FileRecord& record,
-                                              AuditMode mode) {
+absl::StatusOr<PartitionAudit> AuditNames(fs::FileSystem& fs,
+                                          const state::TableView& view,
+                                          const FileRecord& record,
+                                          AuditMode mode,
+                                          const std::vector<std::string>& planned) {
   const TableRow& table = view.table;
   const std::string dir = PartitionDirectory(table.location, record.partition);
   const acid::Visibility visibility = VisibilityOf(table, view.txns);
@@ -376,7 +383,10 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
   // A worker that stalled and lost its claim could still rename an output with a Hive 3 name.
   if (mode == AuditMode::kAccept)
     audit.output_may_appear = !RemoveAbandonedWork(fs, dir, view.txns);
-  SKEP_ASSIGN_OR_RETURN(const bool is_present, ListAndCheckIds(fs, view, record, audit));
+  absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, dir);
+  const bool is_present = !absl::IsNotFound(listed.status());
+  SKEP_ASSIGN_OR_RETURN(audit.listing, is_present ? std::move(listed) : acid::Listing());
+  audit.may_be_foreign = MayBeForeign(view, audit.listing);
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(audit.listing, view.write_ids, visibility));
   SKEP_ASSIGN_OR_RETURN(FileSizes found,
@@ -396,16 +406,34 @@ absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
     table::AddFingerprints(fs, dir, update.put);
     EraseOutdatedEntries(record, audit.listing, view.write_ids, visibility, update);
     if (mode != AuditMode::kRecord) update.damage = absl::OkStatus();
-    if (mode == AuditMode::kVerify) AddKnownDamage(fs, table, record, found, audit);
+    if (mode == AuditMode::kVerify || mode == AuditMode::kOpen)
+      AddKnownDamage(fs, table, record, found, audit);
   } else if (mode == AuditMode::kAccept) {
-    SKEP_RETURN_IF_ERROR(PrepareAcceptance(fs, table, audit, is_present));
+    SKEP_RETURN_IF_ERROR(PrepareAcceptance(fs, table, audit, is_present, planned));
     table::AddFingerprints(fs, dir, found);
     MatchDirectory(record.files, selection, found, update);
     update.rows_changed = true;
+    update.restores_inputs = !planned.empty();
     update.damage = absl::OkStatus();
   } else {
     update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
   }
+  return audit;
+}
+
+}  // namespace
+
+absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
+                                              const state::TableView& view,
+                                              const FileRecord& record,
+                                              AuditMode mode,
+                                              const std::vector<std::string>& planned) {
+  absl::StatusOr<PartitionAudit> audit = AuditNames(fs, view, record, mode, planned);
+  if (mode != AuditMode::kOpen) return audit;
+  if (table::IsDamage(audit.status()))
+    audit = PartitionAudit{.update = {.table = view.table.id, .partition = record.partition}};
+  if (audit.ok() && audit->problems.empty())
+    SKEP_RETURN_IF_ERROR(AskReader(fs, view, record, *audit));
   return audit;
 }
 

@@ -23,6 +23,7 @@ namespace skep::duties {
 enum class AuditMode {
   kRecord,  // trusts the contents of recorded directories
   kVerify,
+  kOpen,    // also opens the files as a reader does
   kAccept,  // makes the record match the directory
 };
 
@@ -31,7 +32,7 @@ struct PartitionAudit {
   state::RecordUpdate update;
   acid::Listing listing;           // empty if the directory is missing
   bool output_may_appear = false;  // when accepting: a worker's temporary directory is left
-  absl::Status foreign = {};       // of a table::ForeignWriteCheck, unconfirmed
+  bool may_be_foreign = false;     // so the listing must go through SuspendIfAhead
 };
 
 // `view` and `record` must come from one command. Does not pin the table, so a problem may be the
@@ -39,13 +40,15 @@ struct PartitionAudit {
 absl::StatusOr<PartitionAudit> AuditPartition(fs::FileSystem& fs,
                                               const state::TableView& view,
                                               const FileRecord& record,
-                                              AuditMode mode);
+                                              AuditMode mode,
+                                              const std::vector<std::string>& planned = {});
 
 struct AuditRequest {
   TableId table;
   std::vector<std::string> partitions;
   AuditMode mode = AuditMode::kVerify;
-  std::set<std::string> verify = {};  // also under kRecord, as are damaged partitions
+  std::set<std::string> verify = {};      // also under kRecord
+  std::vector<std::string> planned = {};  // as in AcceptFilesRequest
   std::function<bool()> stop = nullptr;
 };
 
@@ -54,7 +57,7 @@ struct AuditReport {
     table::FileProblem::Kind kind = table::FileProblem::Kind::kMissing;
     std::string partition;
     std::string path;
-    std::string message;
+    std::string message;  // with the remedy
   };
   static constexpr size_t kMaxProblems = 1'000;
 

@@ -3,31 +3,19 @@
 #include <algorithm>
 #include <vector>
 
-#include "server/duties/abandoned_work.h"
 #include "server/state/compaction/compactions.h"
-#include "server/state/table_check.h"
+#include "storage/acid/obsolete.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/compact/replacement.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/known_properties.h"
 #include "storage/table/record/recorded_files.h"
-#include "storage/table/sources.h"
 
 namespace skep::duties {
 namespace {
-
-bool HasAbortedOutput(const acid::Listing& listing,
-                      const TableRow& table,
-                      const TxnSnapshot& txns) {
-  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
-    const TxnId txn = dir.name.visibility;
-    return txn > table.adopted_txn_bound && txns.ids.IsAborted(txn.value());
-  });
-}
 
 // The table's directory or those of its partitions, where they are missing or empty. An unmounted
 // filesystem looks like that, so they say nothing about which files exist.
@@ -40,15 +28,6 @@ std::vector<std::string> EmptyDirectories(const TableSurvey& survey, const Table
       dirs.push_back(PartitionDirectory(facts.table.location, partition));
   }
   return dirs;
-}
-
-bool HoldsDeletedRows(const acid::Listing& listing) {
-  return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
-    if (dir.name.kind != acid::DirKind::kBase) return dir.name.kind == acid::DirKind::kDeleteDelta;
-    return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& other) {
-      return &other != &dir && acid::Covers(dir.name, other.name);
-    });
-  });
 }
 
 // Those of `aborted` that a stream's batch in the trash may hold beside the rows of a version.
@@ -101,24 +80,8 @@ void Sweeper::Pass() {
         if (!news.ok()) return Finish(news.status());
         seen_ = news->seen;
         ChooseVisits(news->targets, std::move(news->used));
-        ReadStorageClocks();
+        VisitNext();
       });
-}
-
-// Another system's write in a quiet partition is then recognized by its age. Hourly listings find
-// it as soon, and need no clocks.
-void Sweeper::ReadStorageClocks() {
-  if (options_.watermarks == nullptr || visits_.empty() || clock_.MonoNow() < clocks_due_)
-    return VisitNext();
-  clocks_due_ = clock_.MonoNow() + std::chrono::hours(1);
-  std::map<std::string, Timestamp> times;
-  if (!ListsHourly()) times = options_.watermarks->ReadStorageClocks();
-  AskStatus(
-      [times](state::State& state, state::Now now, state::Unit& unit) {
-        state.files().SetStorageTimes(times, now, unit);
-        return absl::OkStatus();
-      },
-      [this](const absl::Status&) { VisitNext(); });  // a full store must not stop the cleaning
 }
 
 void Sweeper::ChooseVisits(const std::vector<state::SweepTarget>& targets,
@@ -179,7 +142,7 @@ void Sweeper::VisitNext() {
   struct Facts {
     TableFacts table;
     bool in_service;
-    std::vector<FileRecord> suspects;
+    std::vector<ForeignDirectory> suspects;
     absl::StatusOr<TableSurvey> survey;
   };
   Ask<Facts>(
@@ -187,7 +150,7 @@ void Sweeper::VisitNext() {
           state::State& state, state::Now, state::Unit&) mutable -> absl::StatusOr<Facts> {
         SKEP_ASSIGN_OR_RETURN(TableFacts facts, ReadTableFacts(state, name, ""));
         const bool in_service = state.files().CheckNotSuspended(facts.table.id).ok();
-        std::vector<FileRecord> suspects = SuspectRecords(state, facts, survey);
+        std::vector<ForeignDirectory> suspects = FindSuspects(state, facts.table, survey);
         return Facts{std::move(facts), in_service, std::move(suspects), std::move(survey)};
       },
       [this](absl::StatusOr<Facts> facts) {
@@ -195,41 +158,32 @@ void Sweeper::VisitNext() {
         if (!facts.ok() || facts->table.table.id != current_.target.id) return VisitNext();
         current_.facts = std::move(facts->table);
         current_.survey = std::move(facts->survey);
-        Judge(facts->in_service, facts->suspects);
+        Judge(facts->in_service, std::move(facts->suspects));
       });
 }
 
-void Sweeper::Judge(bool in_service, const std::vector<FileRecord>& suspects) {
-  auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
+void Sweeper::Judge(bool in_service, std::vector<ForeignDirectory> suspects) {
+  auto& [target, lists_all, survey, facts, condition, cleanup, checks, refusals] = current_;
   // Only a listing of all partitions can end a suspension.
   if (!lists_all && !in_service) return VisitNext();
   const bool was_suspended = target.suspended_at.has_value();
   if (in_service) target.suspended_at.reset();
-  suspension = JudgeSurvey(fs_, target, survey, facts, suspects);
+  // A table that has passed once stays in service if it cannot be listed.
+  if (survey.ok() || target.suspended_at)
+    condition = JudgeSurvey(fs_, target, survey, facts, std::move(suspects));
   // A partial survey is enough to suspend the table, but not to clean it.
-  const bool is_partial = survey.ok() && !refusals.first.ok();
-  if (is_partial) survey = refusals.first;
+  if (survey.ok() && !refusals.first.ok()) {
+    survey = refusals.first;
+    if (!condition.is_suspended()) visits_[target.id].unlisted = std::move(refusals.directories);
+  }
   if (survey.ok() && links_) {
     // Such a link also makes the table seem ahead of the store.
     absl::Status linked = CheckLinks(*links_, target, *survey);
-    if (!linked.ok()) suspension = std::move(linked);
+    if (!linked.ok()) condition = {state::TableCondition::Kind::kLinked, std::move(linked)};
   }
-  resumed_ |= was_suspended && suspension.ok();
-  if (is_partial && suspension.ok()) return AdmitUnlisted();
-  if (!survey.ok() || !suspension.ok()) return Conclude();
+  resumed_ |= was_suspended && !condition.is_suspended();
+  if (!survey.ok() || condition.is_suspended()) return Conclude();
   Audit();
-}
-
-void Sweeper::AdmitUnlisted() {
-  visits_[current_.target.id].unlisted = std::move(current_.refusals.directories);
-  if (!current_.target.suspended_at || options_.watermarks == nullptr) return Conclude();
-  AskStatus(
-      [admit = options_.watermarks->AdmitUnlisted(current_.facts.table)](
-          state::State& state, state::Now, state::Unit& unit) {
-        admit(state, unit);
-        return absl::OkStatus();
-      },
-      [this](const absl::Status& status) { status.ok() ? Conclude() : Finish(status); });
 }
 
 // All files are verified once per quiet interval, and those of used partitions hourly. In between,
@@ -254,7 +208,8 @@ void Sweeper::Audit() {
       [table, lists_all = current_.lists_all](
           state::State& state, state::Now now, state::Unit& unit) {
         if (lists_all) {
-          state.files().NoteListed(table, now, unit);
+          state.files().NoteListed(table, {}, now);
+          state.files().ForgetEarlyWriteIds(table, unit);
           state.files().BeginRecording(table, unit);
         }
         return state.files().StoredPartitions(table);
@@ -284,10 +239,13 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
   if (!report.ok()) return Finish(report.status());
   if (mode == AuditMode::kVerify) visit.verified_all = visit.began;
   struct Findings {
-    std::set<std::string> damaged;
-    state::TrashLimits trash;
+    CleanupFacts cleanup;
     std::vector<std::string> former_locations = {};
   };
+  std::vector<std::string> with_trash;
+  for (const auto& [partition, found] : *current_.survey) {
+    if (found.has_trash) with_trash.push_back(partition);
+  }
   const bool erases = current_.lists_all && TakeErasureStep(visit);
   Ask<Findings>(
       [table,
@@ -295,7 +253,9 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
        unseen = std::move(report->unseen),
        lists_all = current_.lists_all,
        erases,
-       to_erase = erases ? PartitionsToErase() : std::vector<std::string>()](
+       with_trash = std::move(with_trash),
+       to_erase = erases ? PartitionsToErase(current_.facts.table, *current_.survey)
+                         : std::vector<std::string>()](
           state::State& state, state::Now now, state::Unit& unit) {
         if (lists_all) state.files().FinishRecording(table, unseen, unit);
         for (const std::string& partition : to_erase) {
@@ -307,17 +267,19 @@ void Sweeper::FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report) {
               .Enqueue(command, now, unit)
               .IgnoreError();  // a later visit tries again
         }
-        Findings findings{state.files().DamagedPartitions(table),
-                          state.history().ExpireHistory(table, now, unit)};
+        Findings findings{{state.files().DamagedPartitions(table),
+                           state.history().ExpireHistory(table, now, unit)}};
+        for (const std::string& partition : with_trash)
+          findings.cleanup.outputs[partition] = state.files().OutputFiles(table, partition);
         if (const TableRow* const row = state.catalog().FindTable(table); erases && row != nullptr)
           findings.former_locations = state.history().LocationsLeftBy(*row);
         return findings;
       },
       [this, erases](absl::StatusOr<Findings> findings) {
         if (!findings.ok()) return Finish(findings.status());
-        current_.damaged = std::move(findings->damaged);
-        current_.trash = findings->trash;
-        if (erases) WarnOfUnerasedCopies(findings->former_locations);
+        current_.cleanup = std::move(findings->cleanup);
+        if (erases)
+          WarnOfUnerasedCopies(fs_, current_.facts, *current_.survey, findings->former_locations);
         Conclude();
       });
 }
@@ -331,77 +293,57 @@ bool Sweeper::TakeErasureStep(Visit& visit) const {
   return true;
 }
 
-// Only a compaction that has read original files lets the cleaner remove them, so they are
-// compacted before an overwrite can hide them.
-std::vector<std::string> Sweeper::PartitionsToErase() const {
-  const auto is_base = [](const acid::AcidDir& dir) {
-    return dir.name.kind == acid::DirKind::kBase;
-  };
-  std::vector<std::string> partitions;
-  for (const auto& [partition, found] : *current_.survey) {
-    const bool has_live_originals = found.has_others && HasRowIds(current_.facts.table.kind) &&
-                                    std::ranges::none_of(found.listing.dirs, is_base);
-    if (has_live_originals || HoldsDeletedRows(found.listing)) partitions.push_back(partition);
-  }
-  return partitions;
-}
-
-void Sweeper::WarnOfUnerasedCopies(const std::vector<std::string>& former_locations) const {
-  const TableFacts& facts = current_.facts;
-  const auto warn = [&](const std::string& path, const std::string& why) {
-    Log(LogLevel::kError,
-        "erase.incomplete",
-        {{"table", facts.table.name.ToString()}, {"path", path}, {"because", why}});
-  };
-  for (const std::string& location : former_locations) {
-    if (!absl::IsNotFound(fs_.Stat(location).status()))
-      warn(location, "a move has left a copy there; remove it");
-  }
-  for (const auto& [partition, found] : *current_.survey) {
-    if (!found.has_others) continue;
-    const std::string dir = PartitionDirectory(facts.table.location, partition);
-    // What cannot be read here fails the cleaning too, which says so.
-    const auto listing = table::ListDirectory(fs_, dir);
-    if (!listing.ok()) continue;
-    const auto replacement = compact::ProveReplacement(fs_,
-                                                       dir,
-                                                       *listing,
-                                                       facts.write_ids,
-                                                       VisibilityOf(facts.table, facts.txns),
-                                                       WriteId(facts.write_ids.ids.high));
-    if (!replacement.ok()) continue;
-    for (const std::string& name : replacement->unread_originals)
-      warn(fs::JoinPath(dir, name), "no compaction has read it; move it out of the warehouse");
-  }
-}
-
 void Sweeper::Conclude() {
-  const auto& [target, lists_all, survey, facts, suspension, damaged, trash, refusals] = current_;
+  const auto& [target, lists_all, survey, facts, condition, cleanup, checks, refusals] = current_;
   Visit& visit = visits_[target.id];
   visit.aborted_count = target.aborted_write_ids;
   if (survey.ok() && lists_all) visit.empty_dirs = EmptyDirectories(*survey, facts);
-  if (!suspension.ok()) visit.free_of_aborted_outputs = false;
-  absl::Status problem = suspension.ok() ? survey.status() : suspension;
+  if (condition.is_suspended()) visit.free_of_aborted_outputs = false;
+  absl::Status problem =
+      condition.is_suspended() ? condition.Refusal(facts.table) : survey.status();
   IdSet expired;
   if (problem.ok() && options_.clean) {
-    problem = CleanTable(*survey, facts, visit);
+    problem = CleanUp(visit);
     if (lists_all) expired = TakeExpiredAborts(*survey, facts, visit);
   }
   if (!problem.ok() && MessageOf(problem) != visit.problem) {
-    const bool serves = suspension.ok() || (!target.suspended_at && state::ProgressOf(suspension));
+    const bool serves =
+        !condition.is_suspended() || (!target.suspended_at && condition.awaits_check());
     Log(serves ? LogLevel::kWarn : LogLevel::kError,
         serves ? "sweep.failed" : "table.suspended",
         {{"table", target.name.ToString()}, {"error", MessageOf(problem)}});
   }
   visit.problem = MessageOf(problem);
-  if (!lists_all && suspension.ok()) return VisitNext();
-  if (!expired.empty()) return RecordUnlessInHistory(target.id, expired);
-  Record(target.id, suspension, {});
+  if (!lists_all && !condition.is_suspended() && checks.empty()) return VisitNext();
+  expired.empty() ? Record({}) : RecordUnlessInHistory(expired);
 }
 
-void Sweeper::RecordUnlessInHistory(TableId table, const IdSet& expired) {
+absl::Status Sweeper::CleanUp(Visit& visit) {
+  if (current_.lists_all) {
+    visit.erased_until = current_.cleanup.trash.erased_until;
+    visit.leftovers.clear();
+  }
+  const auto poll = [this] {
+    return stopping() ? absl::CancelledError("the server is shutting down") : absl::OkStatus();
+  };
+  CleanupReport report = CleanUpTable(fs_,
+                                      {current_.facts,
+                                       *current_.survey,
+                                       current_.lists_all,
+                                       std::move(current_.cleanup),
+                                       clock_.Now(),
+                                       options_.trash_retention,
+                                       poll});
+  for (const auto& [partition, found] : *current_.survey) visit.leftovers.erase(partition);
+  visit.leftovers.merge(report.leftovers);
+  visit.free_of_aborted_outputs |= current_.lists_all && !report.aborted_output_left;
+  current_.checks = std::move(report.checks);
+  return report.first_error;
+}
+
+void Sweeper::RecordUnlessInHistory(const IdSet& expired) {
   Ask<std::string>(
-      [table](state::State& state, state::Now, state::Unit&) {
+      [table = current_.target.id](state::State& state, state::Now, state::Unit&) {
         std::string encoded;
         const TableRow* const row = state.catalog().FindTable(table);
         if (row == nullptr) return encoded;
@@ -409,76 +351,10 @@ void Sweeper::RecordUnlessInHistory(TableId table, const IdSet& expired) {
           encoded += state.history().FilesSince(*row, partition, {}).encoded;
         return encoded;
       },
-      [this, table, expired](const absl::StatusOr<std::string>& files) {
+      [this, expired](const absl::StatusOr<std::string>& files) {
         if (!files.ok()) return Finish(files.status());
-        Record(table, absl::OkStatus(), expired.Without(AbortsInHistory(*files, expired)));
+        Record(expired.Without(AbortsInHistory(*files, expired)));
       });
-}
-
-absl::Status Sweeper::CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit) {
-  const TableRow& table = facts.table;
-  const bool may_clean = !ForbidsCleanup(table.properties);
-  const compact::AbortedScope scope{facts.write_ids, VisibilityOf(table, facts.txns)};
-  const Timestamp by_age =
-      clock_.Now() - Retention::Of(table.properties, options_.trash_retention).trash;
-  const Timestamp cutoff =
-      std::max(std::min(by_age, current_.trash.needed_after), current_.trash.erased_until);
-  Timestamp oldest;  // of what the current partition has to remove
-  const auto is_due = [&](const compact::TrashBatch& batch) {
-    oldest = std::min(oldest, batch.time);
-    return batch.time <= cutoff || current_.trash.erased_batches.contains(batch.time);
-  };
-  absl::Status first_error;
-  bool aborted_output_left = false;
-  if (current_.lists_all) {
-    visit.erased_until = current_.trash.erased_until;
-    visit.leftovers.clear();
-    // The tasks of a shared write keep their files here for all partitions.
-    if (may_clean && !survey.contains("")) RemoveAbandonedWork(fs_, table.location, facts.txns);
-  }
-  for (const auto& [partition, found] : survey) {
-    const std::string dir = PartitionDirectory(table.location, partition);
-    const bool may_remove = may_clean && !current_.damaged.contains(partition);
-    absl::Status removed;
-    const bool has_aborted =
-        !acid::SelectAborted(found.listing, scope.write_ids, scope.visibility).removals.empty();
-    const bool comes_back = has_aborted || found.has_temporary || (found.has_trash && !may_remove);
-    oldest = comes_back ? Timestamp() : Timestamp::max();
-    if (may_remove) {
-      if (has_aborted) {
-        removed = RemoveAborted(dir, table.kind, scope);
-        first_error.Update(removed);
-      }
-      if (found.has_temporary && !facts.resuming.contains(partition))
-        RemoveAbandonedWork(fs_, dir, facts.txns);
-      if (found.has_trash) {
-        first_error.Update(
-            compact::ExpireUnneededTrash(fs_, dir, scope.write_ids, scope.visibility, is_due));
-      }
-    }
-    visit.leftovers.erase(partition);
-    if (oldest != Timestamp::max()) visit.leftovers.emplace(partition, oldest);
-    if (!may_remove || !removed.ok())
-      aborted_output_left |= HasAbortedOutput(found.listing, table, facts.txns);
-  }
-  visit.free_of_aborted_outputs |= current_.lists_all && !aborted_output_left;
-  return first_error;
-}
-
-absl::Status Sweeper::RemoveAborted(const std::string& dir,
-                                    TableKind kind,
-                                    const compact::AbortedScope& scope) {
-  compact::CleanRequest request{.directory = dir, .kind = kind, .aborted = scope};
-  if (options_.trash_retention.count() > 0) request.trash_time = clock_.Now();
-  request.before_removal = [&](const acid::Removal& removal) {
-    if (stopping()) return absl::CancelledError("the server is shutting down");
-    Log(LogLevel::kInfo,
-        "clean.delete",
-        {{"path", fs::JoinPath(dir, removal.name)}, {"because", removal.because}});
-    return absl::OkStatus();
-  };
-  SKEP_ASSIGN_OR_RETURN(const compact::CleanReport report, compact::Clean(fs_, request));
-  return report.failed.empty() ? absl::OkStatus() : report.failed.front().status;
 }
 
 // an id goes only if a listing of the whole table, begun after the retention time, finds
@@ -497,28 +373,30 @@ IdSet Sweeper::TakeExpiredAborts(const TableSurvey& survey,
   return expired;
 }
 
-void Sweeper::Record(TableId table, const absl::Status& suspension, const IdSet& expired) {
+void Sweeper::Record(const IdSet& expired) {
   constexpr size_t kIntervalsPerBatch = 5'000;
   IdSet part = expired;
   if (part.intervals().size() > kIntervalsPerBatch) {
     part.RemoveAbove(part.intervals()[kIntervalsPerBatch - 1].last);
   }
   AskStatus(
-      [table, suspension, part, listed = current_.target.location](
-          state::State& state, state::Now, state::Unit& unit) {
+      [table = current_.target.id,
+       listed = current_.target.location,
+       condition = current_.condition,
+       is_judged = current_.lists_all || current_.condition.is_suspended(),
+       checks = std::exchange(current_.checks, {}),
+       part](state::State& state, state::Now now, state::Unit& unit) {
         // The old directory of a table that has moved says nothing about the new one.
         const TableRow* const row = state.catalog().FindTable(table);
         if (row != nullptr && row->location != listed) return absl::OkStatus();
-        // A failure to list it does not undo a check that has passed since.
-        if (!state::ProgressOf(suspension) || !state.files().CheckNotSuspended(table).ok())
-          state.files().SuspendTable(table, suspension);
+        if (is_judged) state.files().NoteListed(table, condition, now);
+        for (const state::FileCheck& check : checks) state.files().NoteFileCheck(check, now, unit);
         state.files().ForgetAbortedWriteIds(table, part, unit);
         return absl::OkStatus();
       },
-      [this, table, suspension, rest = expired.Without(part)](const absl::Status& status) {
+      [this, rest = expired.Without(part)](const absl::Status& status) {
         if (!status.ok()) return Finish(status);
-        if (rest.empty()) return VisitNext();
-        Record(table, suspension, rest);
+        rest.empty() ? VisitNext() : Record(rest);
       });
 }
 

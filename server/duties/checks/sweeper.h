@@ -12,17 +12,15 @@
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/sweep_schedule.h"
 #include "server/duties/checks/table_survey.h"
-#include "server/duties/checks/watermarks.h"
 #include "server/duties/duty.h"
-#include "server/state/history/history.h"
-#include "storage/compact/clean.h"
+#include "server/duties/table_cleanup.h"
 #include "storage/table/inspect/table_links.h"
 
 namespace skep::duties {
 
 // Table upkeep that needs no compaction. Each visit lists a table, suspends or resumes it
-// (table_survey.h), audits its files (file_audit.h), removes aborted directories, expires history
-// and trash, and forgets aborted write ids. See sweep_schedule.h for when.
+// (table_survey.h), audits its files (file_audit.h), expires its history, cleans it up
+// (table_cleanup.h), and forgets aborted write ids. See sweep_schedule.h for when.
 //
 // Must share a single-threaded executor with the cleaner. Start and Stop are thread-safe.
 class Sweeper final : public Duty {
@@ -36,7 +34,6 @@ class Sweeper final : public Duty {
     std::chrono::milliseconds quiet_interval = std::chrono::hours(7 * 24);
     // Called after a pass that found tables suspended and left them in service.
     std::function<void()> resumed = nullptr;
-    Watermarks* watermarks = nullptr;  // read the storage's clock
   };
 
   // The references must outlive the sweeper.
@@ -56,43 +53,33 @@ class Sweeper final : public Duty {
     bool lists_all = true;
     absl::StatusOr<TableSurvey> survey = TableSurvey();
     TableFacts facts;
-    absl::Status suspension;
-    std::set<std::string> damaged;
-    state::TrashLimits trash;
+    state::TableCondition condition = {};
+    CleanupFacts cleanup = {};
+    std::vector<state::FileCheck> checks = {};  // that the cleanup has made
     Refusals refusals = {};
   };
 
   void Pass() override;
   void ChooseVisits(const std::vector<state::SweepTarget>& targets,
                     std::map<TableId, std::set<std::string>> used);
-  bool ListsHourly() const { return options_.quiet_interval <= std::chrono::hours(1); }
-  void ReadStorageClocks();
   absl::StatusOr<TableSurvey> Survey(Visit& visit);
   void VisitNext();
-  void Judge(bool in_service, const std::vector<FileRecord>& suspects);
-  void AdmitUnlisted();
+  void Judge(bool in_service, std::vector<ForeignDirectory> suspects);
   void Audit();
   void FinishAudit(AuditMode mode, absl::StatusOr<AuditReport> report);
   void Conclude();
-  // For skep.erase.within. The first is true once in each step.
+  // For skep.erase.within: true once in each step.
   bool TakeErasureStep(Visit& visit) const;
-  std::vector<std::string> PartitionsToErase() const;
-  void WarnOfUnerasedCopies(const std::vector<std::string>& former_locations) const;
-  absl::Status CleanTable(const TableSurvey& survey, const TableFacts& facts, Visit& visit);
-  absl::Status RemoveAborted(const std::string& dir,
-                             TableKind kind,
-                             const compact::AbortedScope& scope);
+  absl::Status CleanUp(Visit& visit);
   IdSet TakeExpiredAborts(const TableSurvey& survey, const TableFacts& facts, Visit& visit) const;
-  void RecordUnlessInHistory(TableId table, const IdSet& expired);
-  void Record(TableId table, const absl::Status& suspension, const IdSet& expired);
+  void RecordUnlessInHistory(const IdSet& expired);
+  void Record(const IdSet& expired);
   void UnlistAbortedTxns();
   void Finish(absl::Status status);
 
   const Options options_;
 
   std::map<TableId, Visit> visits_;
-  // The clocks are not read during a busy start.
-  MonoTime clocks_due_ = clock_.MonoNow() + std::chrono::minutes(ListsHourly() ? 0 : 5);
   std::optional<CommitSeq> seen_;           // the visits know of all use up to this
   std::optional<table::TableLinks> links_;  // of all tables when the pass began
   std::deque<std::pair<state::SweepTarget, SweepSchedule::Scope>> due_;  // in the running pass

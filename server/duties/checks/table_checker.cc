@@ -1,27 +1,35 @@
 #include "server/duties/checks/table_checker.h"
 
 #include <algorithm>
+#include <chrono>
+#include <set>
 #include <utility>
 
-#include "server/state/table_check.h"
 #include "storage/fs/storage_fault.h"
+#include "storage/model/ownership.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::duties {
 namespace {
 
-using state::CheckProgress;
+constexpr std::chrono::hours kListingLifetime{1};
 
-std::optional<CheckProgress> ProgressIn(const state::State& state, TableId table) {
-  if (state.catalog().FindTable(table) == nullptr) return std::nullopt;
-  return state::ProgressOf(state.files().CheckNotSuspended(table));
+bool IsMetByPartition(const CheckNeed& need, const state::TableCondition& condition) {
+  if (!need.partitions || !condition.awaits_check()) return false;
+  if (need.use == CheckNeed::Use::kRead) return condition.reads_by_partition;
+  return need.use == CheckNeed::Use::kOngoingWrite || condition.writes_by_partition;
 }
 
-bool IsMetByPartition(const CheckNeed& need, const absl::Status& suspension) {
-  const std::optional<CheckProgress> progress = state::ProgressOf(suspension);
-  if (!need.partitions || !progress) return false;
-  if (need.use == CheckNeed::Use::kRead) return progress == CheckProgress::kPartial;
-  return need.use == CheckNeed::Use::kOngoingWrite || state::ProvisionalSince(suspension);
+bool NeedsListing(const state::State& state,
+                  const CheckNeed& need,
+                  const TableRow& table,
+                  MonoTime now) {
+  if (need.use != CheckNeed::Use::kNewWrite ||
+      (need.partitions && !table.schema.partition_columns.empty()))
+    return false;
+  const std::optional<MonoTime> listed = state.files().ListedAt(table.id);
+  return (!listed || now >= *listed + kListingLifetime) && Ownership(table).issues_write_ids() &&
+         !table.uncommitted() && !state.files().ConditionOf(table.id).is_suspended();
 }
 
 // By the time of a read, the partitions that the store does not know have been checked.
@@ -42,58 +50,46 @@ void TableChecker::SuspendTables(state::State& state,
                                  const std::optional<std::vector<TableId>>& only) {
   std::set<TableId> chosen;
   if (only) chosen.insert(only->begin(), only->end());
-  for (const Target& table : state.files().SweepTargets()) {
-    if (only && !chosen.contains(table.id)) continue;
-    state.files().SuspendTable(table.id,
-                               state::NotChecked(table.id, table.name, CheckProgress::kPending));
-  }
-  for (const Target& table : state.files().SweepTargets()) {
-    if (table.suspended_at) tables_.emplace(table.id, Entry{*table.suspended_at});
+  for (const state::SweepTarget& table : state.files().SweepTargets()) {
+    if (!only || chosen.contains(table.id) || !state.files().EarlyWriteIds(table.id).empty())
+      state.files().SetCondition(table.id, {Condition::Kind::kUnchecked});
   }
 }
 
-bool TableChecker::IsFinished(const state::State& state) {
-  while (!tables_.empty()) {
-    auto& [table, entry] = *tables_.begin();
-    if (state.catalog().FindTable(table) != nullptr && !state.files().CheckNotSuspended(table).ok())
-      return false;
-    WakeAll(entry.waiters);
-    tables_.erase(tables_.begin());
+absl::Status TableChecker::Verdict(const state::State& state,
+                                   const CheckNeed& need,
+                                   MonoTime now) const {
+  const TableRow* const table = state.catalog().FindTable(need.table);
+  if (table == nullptr) return absl::OkStatus();
+  if (!state.files().LastCheckOf(need.table).is_suspended()) {
+    if (!NeedsListing(state, need, *table, now)) return absl::OkStatus();
+    return Condition{Condition::Kind::kUnchecked}.Refusal(*table);
   }
-  return true;
-}
-
-absl::Status TableChecker::Verdict(const state::State& state, const CheckNeed& need) const {
-  const auto entry = tables_.find(need.table);
-  if (entry == tables_.end() || state.catalog().FindTable(need.table) == nullptr)
-    return absl::OkStatus();
-  absl::Status suspension = state.files().CheckNotSuspended(need.table);
-  if (!IsMetByPartition(need, suspension)) return suspension;
+  const Condition condition = state.files().ConditionOf(need.table);
+  const auto check = running_.find(need.table);
   const auto has_passed = [&](const std::string& partition) {
-    const auto asked = entry->second.asked.find(partition);
-    return asked != entry->second.asked.end() ? asked->second
-                                              : !MustBeListed(state, need, partition);
+    if (check != running_.end() && check->second.asked.contains(partition))
+      return check->second.asked.at(partition);
+    return !MustBeListed(state, need, partition);
   };
-  return std::ranges::all_of(*need.partitions, has_passed) ? absl::OkStatus() : suspension;
+  const bool is_met =
+      IsMetByPartition(need, condition) && std::ranges::all_of(*need.partitions, has_passed);
+  return is_met ? absl::OkStatus() : condition.Refusal(*table);
 }
 
 void TableChecker::Begin(const state::State& state, TableId table) {
-  const auto entry = tables_.find(table);
-  if (stopped_ || entry == tables_.end() || entry->second.running || !ProgressIn(state, table))
+  const Condition condition = state.files().ConditionOf(table);
+  const std::optional<state::SweepTarget> target = state.files().TargetOf(table);
+  if (stopped_ || !target || (condition.is_suspended() && !condition.awaits_check()) ||
+      running_.contains(table))
     return;
-  entry->second.running = true;
-  const bool is_large = state.catalog().PartitionCount(table) > options_.many_partitions;
-  executor_.Post([this,
-                  is_large,
-                  target = TargetOf(state, table),
-                  row = *state.catalog().FindTable(table),
-                  highest_txn = entry->second.highest_txn] {
-    const bool may_admit = is_large && options_.watermarks != nullptr;
-    if (const auto since =
-            may_admit ? options_.watermarks->Admit(row, highest_txn) : std::nullopt) {
-      InLoop(target.id, [this, target, since = *since](state::State& now) {
-        const absl::Status pending = NotChecked(target.id, target.name, CheckProgress::kPending);
-        Report(now, target.id, state::MarkProvisional(pending, since));
+  const RunningCheck& check = running_[table] = {Target{*target, ++checks_begun_}};
+  const bool may_admit = condition.awaits_check() && options_.is_store_current &&
+                         state.catalog().PartitionCount(table) > options_.many_partitions;
+  executor_.Post([this, may_admit, target = check.target] {
+    if (may_admit && options_.is_store_current(target.location) && fs_.Stat(target.location).ok()) {
+      InLoop(target, [this, table = target.id](state::State& now, state::Now) {
+        Allow(now, table, &Condition::writes_by_partition);
       });
     }
     Descend(target, 0, {""});
@@ -103,36 +99,25 @@ void TableChecker::Begin(const state::State& state, TableId table) {
 bool TableChecker::Await(const state::State& state,
                          const CheckNeed& need,
                          std::weak_ptr<Waiter> waiter) {
-  const auto found = tables_.find(need.table);
-  if (stopped_ || found == tables_.end() || !found->second.running ||
-      !ProgressIn(state, need.table))
-    return false;
-  Entry& entry = found->second;
-  if (IsMetByPartition(need, state.files().CheckNotSuspended(need.table))) {
+  const auto found = running_.find(need.table);
+  if (stopped_ || found == running_.end()) return false;
+  RunningCheck& check = found->second;
+  if (IsMetByPartition(need, state.files().ConditionOf(need.table))) {
     std::vector<std::string> added;
     for (const std::string& partition : *need.partitions) {
-      if (MustBeListed(state, need, partition) && entry.asked.emplace(partition, false).second)
+      if (MustBeListed(state, need, partition) && check.asked.emplace(partition, false).second)
         added.push_back(partition);
     }
-    if (!added.empty()) CheckAsked(state, need.table, std::move(added));
+    if (!added.empty()) CheckAsked(check.target, std::move(added));
   }
-  std::erase_if(entry.waiters, [](const auto& other) { return other.expired(); });
-  entry.waiters.push_back(std::move(waiter));
+  std::erase_if(check.waiters, [](const auto& other) { return other.expired(); });
+  check.waiters.push_back(std::move(waiter));
   return true;
 }
 
 void TableChecker::Stop() {
   stopped_ = true;
-  for (auto& [table, entry] : tables_) WakeAll(entry.waiters);
-}
-
-TableChecker::Target TableChecker::TargetOf(const state::State& state, TableId table) const {
-  const TableRow& row = *state.catalog().FindTable(table);
-  return {.id = table,
-          .name = row.name,
-          .location = row.location,
-          .partition_levels = row.schema.partition_columns.size(),
-          .suspended_at = tables_.at(table).highest_txn};
+  for (auto& [table, check] : running_) WakeAll(check.waiters);
 }
 
 // Leaves out what only the table's clients may list.
@@ -140,10 +125,8 @@ void TableChecker::List(const Target& target,
                         std::vector<std::string> directories,
                         ParallelLister::Visit visit,
                         ParallelLister::Done done) {
-  auto finish = [this, table = target.id, done = std::move(done)](absl::Status status) mutable {
-    if (!fs::IsRefusedRead(status)) return done(std::move(status));
-    InLoop(table, [this, table](state::State&) { tables_.at(table).has_unlisted = true; });
-    done(absl::OkStatus());
+  auto finish = [done = std::move(done)](const absl::Status& status) mutable {
+    done(fs::IsRefusedRead(status) ? absl::OkStatus() : status);
   };
   lister_.List(target.location, std::move(directories), std::move(visit), std::move(finish));
 }
@@ -153,10 +136,11 @@ void TableChecker::Descend(const Target& target,
                            size_t level,
                            std::vector<std::string> directories) {
   if (level == target.partition_levels) {
-    return InLoop(target.id,
-                  [this, target, leaves = std::move(directories)](state::State& state) mutable {
-                    CheckLeaves(state, target, std::move(leaves));
-                  });
+    return InLoop(
+        target,
+        [this, target, leaves = std::move(directories)](state::State& state, state::Now) mutable {
+          CheckLeaves(state, target, std::move(leaves));
+        });
   }
   auto children = std::make_shared<std::vector<std::string>>();
   List(
@@ -187,33 +171,23 @@ void TableChecker::CheckLeaves(const state::State& state,
     (state.catalog().HasPartition(name, leaf) ? known : unknown).push_back(std::move(leaf));
   Check(target,
         std::move(unknown),
-        [this, target, known = std::move(known)](state::State& now,
-                                                 const absl::Status& verdict) mutable {
-          if (!verdict.ok()) return Conclude(now, target.id, verdict);
-          absl::Status partial = NotChecked(target.id, target.name, CheckProgress::kPartial);
-          if (const auto since = state::ProvisionalSince(now.files().CheckNotSuspended(target.id)))
-            partial = state::MarkProvisional(partial, *since);
-          Report(now, target.id, partial);
+        [this, target, known = std::move(known)](
+            state::State& later, state::Now now, const Condition& found) mutable {
+          if (found.is_suspended()) return Concluding(target.id)(later, now, found);
+          Allow(later, target.id, &Condition::reads_by_partition);
           Check(target, std::move(known), Concluding(target.id));
         });
 }
 
-void TableChecker::CheckAsked(const state::State& state,
-                              TableId table,
-                              std::vector<std::string> partitions) {
-  Then then = [this, table, partitions](state::State& now, const absl::Status& verdict) {
-    Entry& entry = tables_.at(table);
-    for (const std::string& partition : partitions) {
-      if (verdict.ok()) {
-        entry.asked[partition] = true;
-      } else {
-        entry.asked.erase(partition);
-      }
-    }
-    if (!verdict.ok()) return Report(now, table, verdict);
-    WakeAll(entry.waiters);
+void TableChecker::CheckAsked(const Target& target, std::vector<std::string> partitions) {
+  Then then = [this, table = target.id, partitions](
+                  state::State& state, state::Now now, const Condition& found) {
+    if (found.is_suspended()) return Concluding(table)(state, now, found);
+    RunningCheck& check = running_.at(table);
+    for (const std::string& partition : partitions) check.asked[partition] = true;
+    WakeAll(check.waiters);
   };
-  Check(TargetOf(state, table), std::move(partitions), std::move(then));
+  Check(target, std::move(partitions), std::move(then));
 }
 
 void TableChecker::Check(const Target& target, std::vector<std::string> partitions, Then then) {
@@ -233,60 +207,62 @@ void TableChecker::Check(const Target& target, std::vector<std::string> partitio
 // The state is read after the listing, and the verdict may read files, so this goes to the loop,
 // the executor and the loop again.
 void TableChecker::Judge(const Target& target, absl::StatusOr<TableSurvey> survey, Then then) {
-  InLoop(target.id,
-         [this, target, survey = std::move(survey), then = std::move(then)](
-             state::State& state) mutable {
-           state::TableView view = state.catalog().View(target.id).value();
-           std::vector<FileRecord> suspects = SuspectRecords(state, view, survey);
+  InLoop(target,
+         [this, target, survey = std::move(survey), then = std::move(then)](state::State& state,
+                                                                            state::Now) mutable {
+           absl::StatusOr<state::TableView> view = state.catalog().View(target.id);
+           if (!view.ok()) return End(target.id);
+           std::vector<ForeignDirectory> suspects = FindSuspects(state, view->table, survey);
            executor_.Post([this,
                            target,
                            survey = std::move(survey),
                            then = std::move(then),
-                           view = std::move(view),
+                           view = *std::move(view),
                            suspects = std::move(suspects)]() mutable {
-             InLoop(target.id,
-                    [verdict = JudgeSurvey(fs_, target, survey, view, suspects),
-                     then = std::move(then)](state::State& now) mutable { then(now, verdict); });
+             InLoop(target,
+                    [found = JudgeSurvey(fs_, target, survey, view, std::move(suspects)),
+                     then = std::move(then)](state::State& later, state::Now now) mutable {
+                      then(later, now, found);
+                    });
            });
          });
 }
 
-// Drops the command if the table is gone or has come to a result, as through the sweeper.
-void TableChecker::InLoop(TableId table, absl::AnyInvocable<void(state::State&)> command) {
+// Ends the check instead if the table is gone or has moved, or the sweeper has come to a result.
+void TableChecker::InLoop(const Target& target,
+                          absl::AnyInvocable<void(state::State&, state::Now)> command) {
   port_.Run(
-      [this, table, command = std::move(command)](
-          state::State& state, state::Now, state::Unit&) mutable {
-        const auto entry = tables_.find(table);
-        if (entry == tables_.end()) return;
-        if (ProgressIn(state, table)) return command(state);
-        entry->second.running = false;
-        WakeAll(entry->second.waiters);
+      [this, target, command = std::move(command)](
+          state::State& state, state::Now now, state::Unit&) mutable {
+        const auto check = running_.find(target.id);
+        if (check == running_.end() || check->second.target.number != target.number) return;
+        const TableRow* const row = state.catalog().FindTable(target.id);
+        const Condition condition = state.files().ConditionOf(target.id);
+        const bool is_wanted =
+            condition.awaits_check() || (!target.suspended_at && !condition.is_suspended());
+        if (row == nullptr || row->location != target.location || !is_wanted) return End(target.id);
+        command(state, now);
       },
-      [](const absl::Status&) {});  // suspensions are not stored, and outlive a failed write
+      [](const absl::Status&) {});  // conditions are not stored, and outlive a failed write
 }
 
 TableChecker::Then TableChecker::Concluding(TableId table) {
-  return [this, table](state::State& state, const absl::Status& verdict) {
-    if (!verdict.ok() || !tables_.at(table).has_unlisted || options_.watermarks == nullptr)
-      return Conclude(state, table, verdict);
-    executor_.Post([this, table, row = *state.catalog().FindTable(table)] {
-      port_.Run(
-          [admit = options_.watermarks->AdmitUnlisted(row)](
-              state::State& now, state::Now, state::Unit& unit) { admit(now, unit); },
-          [](const absl::Status&) {});  // a full store must not keep the table from being read
-      InLoop(table, [this, table](state::State& now) { Conclude(now, table, absl::OkStatus()); });
-    });
+  return [this, table](state::State& state, state::Now now, const Condition& found) {
+    state.files().NoteListed(table, found, now);
+    End(table);
   };
 }
 
-void TableChecker::Conclude(state::State& state, TableId table, const absl::Status& verdict) {
-  tables_.at(table).running = false;
-  Report(state, table, verdict);
+void TableChecker::Allow(state::State& state, TableId table, bool Condition::* use) {
+  Condition condition = state.files().LastCheckOf(table);
+  if (!condition.awaits_check()) return;
+  condition.kind = Condition::Kind::kUnchecked;
+  condition.cause = absl::OkStatus();
+  condition.*use = true;
+  state.files().SetCondition(table, std::move(condition));
+  WakeAll(running_.at(table).waiters);
 }
 
-void TableChecker::Report(state::State& state, TableId table, const absl::Status& suspension) {
-  state.files().SuspendTable(table, suspension);
-  WakeAll(tables_.at(table).waiters);
-}
+void TableChecker::End(TableId table) { WakeAll(running_.extract(table).mapped().waiters); }
 
 }  // namespace skep::duties

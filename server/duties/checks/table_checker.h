@@ -12,7 +12,6 @@
 
 #include "server/duties/checks/parallel_lister.h"
 #include "server/duties/checks/table_survey.h"
-#include "server/duties/checks/watermarks.h"
 #include "server/duties/command_port.h"
 
 namespace skep::duties {
@@ -21,9 +20,10 @@ namespace skep::duties {
 struct CheckNeed {
   enum class Use {
     kRead,
-    // Needs the whole table unless it is provisional, because any partition may hold the next id.
+    // Any partition may hold the next write id. Unless the writer names its partitions, the whole
+    // table must therefore have been listed within the hour.
     kNewWrite,
-    kOngoingWrite,  // has its write id, which a provisional table may have issued before the start
+    kOngoingWrite,  // has its write id
   };
 
   TableId table;
@@ -33,32 +33,37 @@ struct CheckNeed {
   Use use = Use::kRead;
 };
 
-// Checks a table against the store (table_survey.h) when it is first used after a start. The
-// sweeper checks those that nobody asks for. A table with many partitions can be read, partition
-// by partition, while its check goes on. If it is provisional, it can be written too.
+// Checks a table against the store (table_survey.h) when a call needs that. The sweeper checks
+// those that nobody asks for. A table with many partitions can be used, partition by partition,
+// while its check goes on.
 //
 // Confined to the loop's thread: the methods that take the state are for commands.
 class TableChecker {
  public:
   struct Options {
-    size_t many_partitions = 1'000;    // a table with no more is checked as a whole first
-    Watermarks* watermarks = nullptr;  // let larger ones be used provisionally
+    size_t many_partitions = 1'000;  // a table with no more is checked as a whole first
+    // Whether nothing suggests that the store is an older copy, for the table at that location.
+    // Otherwise its writes wait for the whole check. Called on the executor.
+    std::function<bool(const std::string&)> is_store_current = nullptr;
   };
   // Called inside a command, so it may only post or notify.
   using Waiter = std::function<void()>;
 
   // The references must outlive the checker, which must outlive the executor's tasks.
   TableChecker(Options options, CommandPort& port, Executor& executor, fs::FileSystem& fs)
-      : options_(options), port_(port), executor_(executor), fs_(fs), lister_(executor, fs) {}
+      : options_(std::move(options)),
+        port_(port),
+        executor_(executor),
+        fs_(fs),
+        lister_(executor, fs) {}
 
   // Suspends every table, or `only` some, until it has been checked. For the start.
-  void SuspendTables(state::State& state, const std::optional<std::vector<TableId>>& only = {});
-  // Whether all of them are in service or gone. Amortised O(1).
-  bool IsFinished(const state::State& state);
+  static void SuspendTables(state::State& state,
+                            const std::optional<std::vector<TableId>>& only = {});
 
-  // OK if the need is met; otherwise the table's suspension.
-  absl::Status Verdict(const state::State& state, const CheckNeed& need) const;
-  // Begins the table's check, unless that is running or has come to a result.
+  // OK if the need is met; otherwise the error for a call that cannot wait.
+  absl::Status Verdict(const state::State& state, const CheckNeed& need, MonoTime now) const;
+  // Begins the table's check, unless that is running or has found it unusable.
   void Begin(const state::State& state, TableId table);
   // Returns whether a check is running that may meet the need. If so, `waiter` is called once when
   // it has made progress, unless it has expired by then.
@@ -67,37 +72,38 @@ class TableChecker {
   void Stop();
 
  private:
-  struct Entry {
-    TxnId highest_txn;  // at the start
-    bool running = false;
-    bool has_unlisted = false;               // a directory that the server may not read
+  struct Target : state::SweepTarget {
+    int64_t number = 0;  // of the check, whose tasks may outlast it
+  };
+  using Condition = state::TableCondition;
+  using Then = absl::AnyInvocable<void(state::State&, state::Now, const Condition&)>;
+  struct RunningCheck {
+    Target target;
     std::map<std::string, bool> asked = {};  // partitions, and whether each has passed
     std::vector<std::weak_ptr<Waiter>> waiters = {};
   };
-  using Target = state::SweepTarget;
-  using Then = absl::AnyInvocable<void(state::State&, const absl::Status&)>;
 
-  Target TargetOf(const state::State& state, TableId table) const;
   void List(const Target& target,
             std::vector<std::string> directories,
             ParallelLister::Visit visit,
             ParallelLister::Done done);
   void Descend(const Target& target, size_t level, std::vector<std::string> directories);
   void CheckLeaves(const state::State& state, const Target& target, std::vector<std::string> all);
-  void CheckAsked(const state::State& state, TableId table, std::vector<std::string> partitions);
+  void CheckAsked(const Target& target, std::vector<std::string> partitions);
   void Check(const Target& target, std::vector<std::string> partitions, Then then);
   void Judge(const Target& target, absl::StatusOr<TableSurvey> survey, Then then);
-  void InLoop(TableId table, absl::AnyInvocable<void(state::State&)> command);
+  void InLoop(const Target& target, absl::AnyInvocable<void(state::State&, state::Now)> command);
   Then Concluding(TableId table);
-  void Conclude(state::State& state, TableId table, const absl::Status& verdict);
-  void Report(state::State& state, TableId table, const absl::Status& suspension);
+  void Allow(state::State& state, TableId table, bool Condition::* use);
+  void End(TableId table);
 
   const Options options_;
   CommandPort& port_;
   Executor& executor_;
   fs::FileSystem& fs_;
   ParallelLister lister_;
-  std::map<TableId, Entry> tables_;
+  std::map<TableId, RunningCheck> running_;
+  int64_t checks_begun_ = 0;
   bool stopped_ = false;
 };
 

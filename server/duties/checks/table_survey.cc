@@ -1,102 +1,55 @@
 #include "server/duties/checks/table_survey.h"
 
 #include <algorithm>
-#include <optional>
+#include <iterator>
 #include <utility>
 
 #include <absl/synchronization/mutex.h>
 #include <fmt/format.h>
 
-#include "server/state/table_check.h"
-#include "storage/acid/obsolete.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
-#include "storage/model/ownership.h"
+#include "storage/model/remedy.h"
 #include "storage/table/for_each.h"
 #include "storage/table/partition_walk.h"
 #include "storage/table/record/foreign_writes.h"
-#include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::duties {
 namespace {
 
-// An input of the uncommitted `output` that is gone although nothing committed replaces it. Only
-// a commit that the store has forgotten explains that.
-std::optional<std::string> FindCleanedInput(fs::FileSystem& fs,
-                                            const std::string& dir,
-                                            const acid::AcidDirName& output,
-                                            const acid::Listing& listing,
-                                            const TxnSnapshot& txns,
-                                            TxnId adopted_bound) {
-  const auto manifest = table::ReadManifest(fs, fs::JoinPath(dir, output.name));
-  if (!manifest.ok() || !manifest->has_value()) return std::nullopt;
-  for (const auto& [file, size] : **manifest) {
-    if (!absl::IsNotFound(fs.Stat(fs::JoinPath(dir, file)).status())) continue;
-    const auto parsed = acid::ParseDirName(file.substr(0, file.find('/')));
-    const acid::AcidDirName original{.kind = acid::DirKind::kBase};
-    const acid::AcidDirName input = parsed.ok() ? parsed->value_or(original) : original;
-    const auto replaces = [&](const acid::AcidDir& other) {
-      return !other.name.statement && acid::Covers(other.name, input) &&
-             (other.name.visibility <= adopted_bound || txns.IsVisible(other.name.visibility));
-    };
-    if (std::ranges::none_of(listing.dirs, replaces)) return file;
-  }
-  return std::nullopt;
-}
-
-absl::Status CheckNotAhead(fs::FileSystem& fs,
-                           const TableSurvey& survey,
-                           const state::TableView& view,
-                           TxnId highest_txn) {
-  const TableRow& table = view.table;
-  const TxnSnapshot& txns = view.txns;
-  // Its files arrive before their write ids, and its record shows whether any are missing.
-  if (Ownership(table).is_replica()) return absl::OkStatus();
-  for (const auto& [partition, found] : survey) {
-    const std::string dir = PartitionDirectory(table.location, partition);
-    const FileRecord record{.partition = partition, .issued = view.issued};
-    const table::ForeignWriteCheck check(fs, table, view.write_ids, record);
-    SKEP_RETURN_IF_ERROR(check.CheckIssued(found.listing));
-    for (const acid::AcidDir& listed : found.listing.dirs) {
-      const acid::AcidDirName& name = listed.name;
-      std::string why;
-      if (name.visibility > highest_txn) {
-        why = fmt::format("was written by transaction {}, but the last one issued was {}",
-                          name.visibility.value(),
-                          highest_txn.value());
-      } else if (name.visibility > table.adopted_txn_bound && !txns.IsVisible(name.visibility)) {
-        if (const auto input =
-                FindCleanedInput(fs, dir, name, found.listing, txns, table.adopted_txn_bound)) {
-          why = "is not committed in the store, yet its input " + Printable(*input) + " is gone";
-        }
-      }
-      if (!why.empty()) return check.AheadOfStore(name.name, why);
-    }
-  }
-  return absl::OkStatus();
-}
+using Condition = state::TableCondition;
 
 // Without a record of files, only the write ids show that an empty directory should have some. A
 // partitioned table is noticed by its missing partitions.
-absl::Status CheckMounted(const TableSurvey& survey, const state::TableView& view) {
+bool SeemsUnmounted(const TableSurvey& survey, const state::TableView& view) {
   const TableRow& table = view.table;
   const auto found = survey.find("");
   if (table.files_recorded || fs::IsUri(table.location) || found == survey.end() ||
       !found->second.is_empty)
-    return absl::OkStatus();
+    return false;
   const int64_t first = table.first_write_id.value();
   const int64_t last = table.next_write_id.value() - 1;
-  if (last < first || view.write_ids.ids.RangeValidity(first, last) == RangeAnswer::kNone)
-    return absl::OkStatus();
-  const absl::Status empty =
-      table::MalformedError(table.location,
-                            "is empty, although writes to the table have committed; mount it, or "
-                            "if the table has no rows, create the empty file _empty in it");
-  return MarkUnchecked(empty, table.id, state::CheckProgress::kFailed);
+  return first <= last && view.write_ids.ids.RangeValidity(first, last) != RangeAnswer::kNone;
+}
+
+Condition ConditionAfter(const absl::Status& error, const state::SweepTarget& target) {
+  if (fs::IsRefusedRead(error)) {
+    const std::string message =
+        fmt::format("{} cannot be checked against the store ({}); let skepd read that path",
+                    target.name.ToString(),
+                    MessageOf(error));
+    return {Condition::Kind::kDirectoryMissing,
+            MakeError(ReasonOf(error), message, MetadataOf(error))};
+  }
+  if (!absl::IsNotFound(error)) return {Condition::Kind::kUnchecked, error};
+  const absl::Status missing = table::MalformedError(
+      target.location,
+      "is missing, so the table cannot be checked against the store. Check that it is mounted");
+  return {Condition::Kind::kDirectoryMissing, WithRemedy(missing, RepairCommand(target.name))};
 }
 
 }  // namespace
@@ -170,72 +123,52 @@ acid::Listing AllDirectories(const TableSurvey& survey) {
   return all;
 }
 
-std::vector<FileRecord> SuspectRecords(const state::State& state,
-                                       const state::TableView& view,
-                                       const absl::StatusOr<TableSurvey>& survey) {
-  std::vector<FileRecord> records;
-  const auto& [next, early] = view.issued;
-  if (!survey.ok() || next.is_none()) return records;
-  const int64_t first = early.empty() ? next.value() : early.begin()->first;
-  const auto is_suspect = [&](const acid::AcidDir& dir) { return dir.name.max_write_id >= first; };
-  for (const auto& [partition, found] : *survey) {
-    if (std::ranges::any_of(found.listing.dirs, is_suspect))
-      records.push_back(state.files().RecordOf(view.table.id, partition).value());
-  }
-  return records;
+std::vector<ForeignDirectory> FindSuspects(const state::State& state,
+                                           const TableRow& table,
+                                           const absl::StatusOr<TableSurvey>& survey) {
+  std::vector<ForeignDirectory> suspects;
+  if (!survey.ok()) return suspects;
+  for (const auto& [partition, found] : *survey)
+    std::ranges::move(FindByWriteId(state, table, partition, found.listing),
+                      std::back_inserter(suspects));
+  return suspects;
 }
 
-absl::Status CheckNoForeignWrite(fs::FileSystem& fs,
-                                 const TableSurvey& survey,
-                                 const state::TableView& view,
-                                 const std::vector<FileRecord>& suspects) {
-  return table::ForEachRequest(view.table.location, suspects.size(), [&](size_t i) {
-    return table::ForeignWriteCheck(fs, view.table, view.write_ids, suspects[i])
-        .Run(survey.at(suspects[i].partition).listing);
-  });
+absl::StatusOr<std::vector<ForeignDirectory>> FindForeignDirectories(
+    fs::FileSystem& fs,
+    const state::SweepTarget& target,
+    const TableSurvey& survey,
+    const state::TableView& view,
+    std::vector<ForeignDirectory> suspects) {
+  SKEP_RETURN_IF_ERROR(Confirm(fs, view.table, suspects));
+  const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
+  for (const auto& [partition, found] : survey) {
+    std::ranges::move(FindByTransaction(fs, view, highest_txn, partition, found.listing),
+                      std::back_inserter(suspects));
+  }
+  return suspects;
 }
 
-absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found) {
-  if (ReasonOf(found) != ErrorReason::kTableAheadOfStore) return found;
-  const TableRow* const row = state.catalog().FindTable(table);
-  // The old directory of a table that has moved says nothing about the new one.
-  if (row == nullptr || !fs::IsInside(row->location, MetadataOf(found)["path"]) ||
-      !table::IsStillAhead(found, state.files().IssuedIds(table)))
-    return absl::OkStatus();
-  state.files().SuspendTable(table, found);
-  return found;
-}
-
-absl::Status JudgeSurvey(fs::FileSystem& fs,
-                         const state::SweepTarget& target,
-                         const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view,
-                         const std::vector<FileRecord>& suspects) {
-  absl::Status error = survey.status();
-  if (survey.ok()) {
-    SKEP_RETURN_IF_ERROR(CheckMounted(*survey, view));
-    const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
-    SKEP_RETURN_IF_ERROR(CheckNotAhead(fs, *survey, view, highest_txn));
-    error = CheckNoForeignWrite(fs, *survey, view, suspects);
-    if (error.ok() || ReasonOf(error) == ErrorReason::kTableAheadOfStore) return error;
-  } else if (!target.suspended_at) {
-    return absl::OkStatus();  // a table that has passed once stays in service
+Condition JudgeSurvey(fs::FileSystem& fs,
+                      const state::SweepTarget& target,
+                      const absl::StatusOr<TableSurvey>& survey,
+                      const state::TableView& view,
+                      std::vector<ForeignDirectory> suspects) {
+  if (!survey.ok()) return ConditionAfter(survey.status(), target);
+  if (SeemsUnmounted(*survey, view)) {
+    return {
+        Condition::Kind::kDirectoryMissing,
+        table::MalformedError(target.location,
+                              "is empty, although writes to the table have committed; mount it, or "
+                              "if the table has no rows, create the empty file _empty in it")};
   }
-  constexpr auto kFailed = state::CheckProgress::kFailed;
-  if (fs::IsRefusedRead(error)) {
-    const std::string message =
-        fmt::format("{} cannot be checked against the store ({}); let skepd read that path",
-                    target.name.ToString(),
-                    MessageOf(error));
-    return MarkUnchecked(
-        MakeError(ReasonOf(error), message, MetadataOf(error)), target.id, kFailed);
-  }
-  if (!absl::IsNotFound(survey.status())) return NotChecked(target.id, target.name, kFailed, error);
-  const absl::Status missing = table::MalformedError(
-      target.location,
-      "is missing, so the table cannot be checked against the store; "
-      "mount the warehouse, put the directory back or run `skepctl drop table`");
-  return MarkUnchecked(missing, target.id, kFailed);
+  const auto foreign = FindForeignDirectories(fs, target, *survey, view, std::move(suspects));
+  if (!foreign.ok()) return ConditionAfter(foreign.status(), target);
+  if (foreign->empty()) return {};
+  const auto id_of = [](const ForeignDirectory& dir) { return dir.name.max_write_id; };
+  const ForeignDirectory& newest = *std::ranges::max_element(*foreign, {}, id_of);
+  return {Condition::Kind::kAheadOfStore,
+          table::AheadOfStore(view.table, newest.partition, newest.name.name, newest.why)};
 }
 
 }  // namespace skep::duties

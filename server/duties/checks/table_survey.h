@@ -1,7 +1,6 @@
 #pragma once
 
-// Compares the directories of a table with what the store knows of it. A store restored from an
-// older copy would otherwise hide committed rows, reuse write ids and clean live data.
+// Lists the directories of a table, and judges its condition by them.
 
 #include <functional>
 #include <map>
@@ -11,6 +10,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/duties/checks/foreign_directories.h"
 #include "server/duties/table_facts.h"
 #include "server/state/catalog/catalog.h"
 #include "server/state/files/files.h"
@@ -54,27 +54,22 @@ absl::StatusOr<TableSurvey> SurveyPartitions(fs::FileSystem& fs,
 // The directories of all partitions in one listing.
 acid::Listing AllDirectories(const TableSurvey& survey);
 
-// Those of the partitions that have a directory with an early or unissued write id.
-std::vector<FileRecord> SuspectRecords(const state::State& state,
-                                       const state::TableView& view,
-                                       const absl::StatusOr<TableSurvey>& survey);
+// FindByWriteId for all partitions.
+std::vector<ForeignDirectory> FindSuspects(const state::State& state,
+                                           const TableRow& table,
+                                           const absl::StatusOr<TableSurvey>& survey);
 
-// Runs a table::ForeignWriteCheck on each of those partitions.
-absl::Status CheckNoForeignWrite(fs::FileSystem& fs,
-                                 const TableSurvey& survey,
-                                 const state::TableView& view,
-                                 const std::vector<FileRecord>& suspects);
-
-// Confirms the result of a table::ForeignWriteCheck inside a command. Returns OK if it no longer
-// holds, and otherwise `found`.
-absl::Status SuspendIfAhead(state::State& state, TableId table, const absl::Status& found);
-
-// Why the table must be suspended, or OK. An error with a CheckProgress only keeps a table that is
-// in service from being cleaned. `view` must be newer than `survey`, and as old as `suspects`.
-absl::Status JudgeSurvey(fs::FileSystem& fs,
-                         const state::SweepTarget& target,
-                         const absl::StatusOr<TableSurvey>& survey,
-                         const state::TableView& view,
-                         const std::vector<FileRecord>& suspects);
+// In these two, `view` and `suspects` are from one command that ran after the survey.
+absl::StatusOr<std::vector<ForeignDirectory>> FindForeignDirectories(
+    fs::FileSystem& fs,
+    const state::SweepTarget& target,
+    const TableSurvey& survey,
+    const state::TableView& view,
+    std::vector<ForeignDirectory> suspects);
+state::TableCondition JudgeSurvey(fs::FileSystem& fs,
+                                  const state::SweepTarget& target,
+                                  const absl::StatusOr<TableSurvey>& survey,
+                                  const state::TableView& view,
+                                  std::vector<ForeignDirectory> suspects);
 
 }  // namespace skep::duties

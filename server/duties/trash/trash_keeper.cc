@@ -7,6 +7,7 @@
 #include "server/duties/blocking_call.h"
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/table_facts.h"
+#include "server/duties/trash/last_copy.h"
 #include "server/state/trash/trash.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
@@ -14,6 +15,7 @@
 #include "storage/compact/replacement.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::duties {
@@ -252,37 +254,56 @@ absl::Status TrashKeeper::CheckMayDelete() const {
 }
 
 // Replaced files may be the last copy of rows that their replacement lacks or has lost.
-absl::Status TrashKeeper::CheckNotNeeded(const state::StoredTable& table, const std::string& dir) {
+absl::Status TrashKeeper::CheckNotNeeded(const state::StoredTable& table,
+                                         const std::string& dir,
+                                         const compact::TrashFilter& is_due) {
   SKEP_RETURN_IF_ERROR(CheckMayDelete());
-  using Facts = std::pair<state::TableView, FileRecord>;
+  struct Facts {
+    state::TableView view;
+    FileRecord record;
+    std::vector<FileRow> outputs;
+  };
   const std::string partition = dir.substr(std::min(dir.size(), table.directory.size() + 1));
   const auto read = [id = table.id, partition](
                         state::State& state, state::Now, state::Unit&) -> absl::StatusOr<Facts> {
-    Facts facts;
-    SKEP_ASSIGN_OR_RETURN(facts.first, state.catalog().View(id));
-    SKEP_ASSIGN_OR_RETURN(facts.second, state.files().RecordOf(id, partition));
+    Facts facts{.outputs = state.files().OutputFiles(id, partition)};
+    SKEP_ASSIGN_OR_RETURN(facts.view, state.catalog().View(id));
+    SKEP_ASSIGN_OR_RETURN(facts.record, state.files().RecordOf(id, partition));
     return facts;
   };
   SKEP_ASSIGN_OR_RETURN(const Facts facts, BlockingCall<Facts>(port_, read));
-  const auto& [view, record] = facts;
+  const auto& [view, record, outputs] = facts;
   SKEP_ASSIGN_OR_RETURN(const auto audit, AuditPartition(index_, view, record, AuditMode::kVerify));
   SKEP_RETURN_IF_ERROR(audit.update.damage.value_or(absl::OkStatus()));
   SKEP_ASSIGN_OR_RETURN(
       const auto unmerged,
       compact::FindUnmerged(index_, dir, view.write_ids, VisibilityOf(view.table, view.txns)));
-  return unmerged.empty() ? absl::OkStatus() : unmerged.front().problem;
+  if (!unmerged.empty())
+    return WithRemedy(unmerged.front().problem, RepairCommand(view.table.name, partition));
+  std::vector<state::FileCheck> checks;
+  absl::Status verified = CheckNoLastCopy(
+      index_, view.table, {outputs, is_due, is_due, [this] { return CheckMayDelete(); }}, checks);
+  const auto store = [checks](state::State& state, state::Now now, state::Unit& unit) {
+    for (const state::FileCheck& check : checks) state.files().NoteFileCheck(check, now, unit);
+    return true;
+  };
+  BlockingCall<bool>(port_, store).IgnoreError();  // a full store must not keep the trash
+  return verified;
 }
 
 // The state gives up what needs the batches before they go, so a kill leaves no broken version.
 absl::Status TrashKeeper::Delete(SpaceUse& use, bool dry_run) {
   constexpr auto kReplaced = compact::TrashReason::kReplaced;
   std::map<std::string, std::set<std::string>> names;  // by directory
-  std::set<std::string> checked;
+  std::set<std::string> with_replaced;
   for (const MeasuredBatch& one : use.batches) {
     if (use.awaits_trash()) break;  // the purger deletes it once no snapshot reads it
     names[one.dir].insert(one.batch.Name());
-    if (one.batch.reason == kReplaced && checked.insert(one.dir).second)
-      SKEP_RETURN_IF_ERROR(CheckNotNeeded(use.owner, one.dir));
+    if (one.batch.reason == kReplaced) with_replaced.insert(one.dir);
+  }
+  for (const std::string& dir : with_replaced) {
+    const auto is_due = [&](const auto& batch) { return names[dir].contains(batch.Name()); };
+    SKEP_RETURN_IF_ERROR(CheckNotNeeded(use.owner, dir, is_due));
   }
   const auto give_up = [table = use.owner, until = use.NewestTime(kReplaced), dry_run](
                            state::State& state,

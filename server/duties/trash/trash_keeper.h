@@ -68,7 +68,9 @@ class TrashKeeper {
   absl::StatusOr<Report> ReadIndex();
   void DeleteSelected(Report& report, const TrimRequest& request);
   absl::Status Delete(SpaceUse& use, bool dry_run);
-  absl::Status CheckNotNeeded(const state::StoredTable& table, const std::string& dir);
+  absl::Status CheckNotNeeded(const state::StoredTable& table,
+                              const std::string& dir,
+                              const compact::TrashFilter& is_due);
   absl::Status CheckMayDelete() const;
 
   const Options options_;

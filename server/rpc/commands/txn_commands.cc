@@ -385,6 +385,7 @@ absl::StatusOr<state::AddPartitions> FromProto(const v1::AddPartitionsRequest& f
   state::AddPartitions command;
   command.txn = TxnId(from.txn_id());
   SKEP_ASSIGN_OR_RETURN(command.table, FromProto(from.table(), "table"));
+  command.withdraws = from.withdraw();
   command.partitions.reserve(from.partitions_size());
   for (int i = 0; i < from.partitions_size(); ++i) {
     const std::string field = FieldOf("partitions", i);

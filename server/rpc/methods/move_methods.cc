@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <chrono>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -8,7 +6,6 @@
 
 #include "proto/wire/base_wire.h"
 #include "proto/wire/table_wire.h"
-#include "server/duties/checks/copy_check.h"
 #include "server/duties/restore/move_notes.h"
 #include "server/rpc/methods/root_methods.h"
 #include "server/rpc/services.h"
@@ -81,28 +78,7 @@ absl::Status CheckDestinations(const Dependencies& d,
   return absl::OkStatus();
 }
 
-bool ChecksSource(const Dependencies& d, const state::RelocationPlan& plan) {
-  return d.moves != nullptr && IsTransactional(plan.table.kind) && !plan.directories.empty();
-}
-
-// What waits for the check of the source. It does so briefly, because the client retries.
-std::function<absl::Status()> BeginSourceCheck(const Dependencies& d,
-                                               const state::RelocationPlan& plan,
-                                               TxnId mover,
-                                               Context& context) {
-  if (!ChecksSource(d, plan)) return absl::OkStatus;
-  const auto limit = std::min<std::chrono::nanoseconds>(
-      std::chrono::seconds(1), (context.call.call.deadline() - context.now.mono) / 2);
-  const auto check = d.moves->Begin(context.state, plan.table, mover);
-  return [&d, check, copy = plan.directories.front().to, limit] {
-    return d.moves->Await(*check, copy, limit);
-  };
-}
-
-absl::Status PrepareSwitch(const Dependencies& d,
-                           const state::RelocationPlan& plan,
-                           const std::function<absl::Status()>& source_check) {
-  SKEP_RETURN_IF_ERROR(source_check());
+absl::Status PrepareSwitch(const Dependencies& d, const state::RelocationPlan& plan) {
   SKEP_RETURN_IF_ERROR(CheckDestinations(d, plan, /*filled=*/true));
   if (!IsTransactional(plan.table.kind)) return absl::OkStatus();
   for (const auto& [from, to] : plan.directories)
@@ -118,7 +94,6 @@ absl::Status PlanMove(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
-  if (ChecksSource(d, plan)) d.moves->BeginIfLocked(context.state, plan.table);
   v1::PlanMoveResponse response;
   wire::ToProto(plan.table, response.mutable_table());
   for (const auto& [from, to] : plan.directories) {
@@ -148,12 +123,11 @@ absl::Status MoveTable(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(const state::RelocationPlan plan,
                         context.state.locations().PlanRelocation(command));
   SKEP_RETURN_IF_ERROR(CheckReach(d, plan, context));
-  const auto source_check = BeginSourceCheck(d, plan, command.txn, context);
   const auto response = std::make_shared<v1::MoveTableResponse>();
   LookThenRun(
       d,
       context,
-      [&d, plan, source_check] { return PrepareSwitch(d, plan, source_check); },
+      [&d, plan] { return PrepareSwitch(d, plan); },
       [command, response](state::State& state, state::Now now, state::Unit& unit) {
         const absl::StatusOr<bool> moved = state.locations().Relocate(command, now, unit);
         response->set_moved(moved.value_or(false));

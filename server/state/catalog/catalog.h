@@ -112,7 +112,6 @@ struct TableView {
   // The partitions where a compaction may have left files, and those of them where it will go on.
   std::set<std::string> interrupted = {};
   std::set<std::string> resuming = {};
-  IssuedWriteIds issued = {};
 };
 
 // Databases, tables and partitions. A part of State, whose rules apply.

@@ -52,7 +52,7 @@ int64_t RegistrationFingerprint(const Registration& c) {
 
 absl::Status StillUnderWay(const TableName& name) {
   return MakeError(ErrorReason::kStoreBusy,
-                   fmt::format("this request for {} is in progress; try again", name.ToString()),
+                   fmt::format("this request for {} is in progress", name.ToString()),
                    {{"table", name.ToString()}});
 }
 
@@ -218,7 +218,7 @@ absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, U
   if (command.at_commit) row.created_seq = TableRow::kUncommitted;
   const TableId id = s.AddTable(std::move(row), Impl::Added::kCreated, {}, now, unit);
   s.attachments.Apply(id, command.attachments, unit);
-  if (writer != nullptr) s.GiveWriteId(*writer, id, now, unit);
+  if (writer != nullptr) s.GiveWriteId(*writer, id, unit);
   s.Remember(command.request, RequestKind::kCreateTable, fingerprint, id.value(), 1, now, unit);
   return s.InfoOf(*s.registry.Find(id));
 }
@@ -245,6 +245,7 @@ TableId State::Impl::AddTable(TableRow row, Added how, const IdSet& aborted, Now
   std::erase_if(row.properties,
                 [](const auto& one) { return one.first.starts_with(kReplicaProperty); });
   const TableId id = row.id;
+  listed_at[id] = now.mono;
   const bool registered = how == Added::kRegistered;
   const IdSet inherited = !IsTransactional(row.kind) ? IdSet() : retired.Inherit(row, unit);
   registry.Add(std::move(row), unit);

@@ -134,7 +134,6 @@ absl::StatusOr<TableView> Catalog::View(TableId table) const {
   view.write_ids.seq = s.published;
   view.write_ids.ids = *s.write_ids.At(row->id, s.published, row->next_write_id);
   view.txns = TxnSnapshot{s.published, *s.txns.At(s.published), TxnId()};
-  view.issued = s.parts.files.IssuedIds(table);
   view.naming = NamingOf(*row, s.options);
   if (const auto reads = s.reads.find(table); reads != s.reads.end()) view.reads = reads->second;
   const auto& interrupted = s.queue.interrupted();

@@ -323,7 +323,7 @@ absl::Status Compactions::Finish(const FinishCompaction& command, Now now, Unit&
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
   const TxnId txn = row.txn;
   if (command.needs_write_id && CanCommitEmptyWrite(s, *s.registry.Find(row.table))) {
-    s.GiveWriteId(*s.txns.Find(txn), row.table, now, unit);
+    s.GiveWriteId(*s.txns.Find(txn), row.table, unit);
     Unclaim(row, "");
     s.queue.Save(std::move(row), unit);
     s.EndTxn(txn, {}, now, unit);  // it has written nothing

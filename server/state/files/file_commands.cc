@@ -7,6 +7,8 @@
 #include "server/state/impl.h"
 #include "storage/model/errors.h"
 #include "storage/model/history/encoding.h"
+#include "storage/model/ownership.h"
+#include "storage/model/remedy.h"
 
 namespace skep::state {
 namespace {
@@ -14,7 +16,7 @@ namespace {
 // The inputs of an undone compaction keep their checksums. New ones would vouch for any damage.
 FileChecksums FormerChecksums(const State::Impl& s, const RecordUpdate& update) {
   FileChecksums checksums;
-  if (update.undone.empty()) return checksums;
+  if (update.undone.empty() && !update.restores_inputs) return checksums;
   DecodeRecordedFiles(s.history.ReplacedSince(update.table, update.partition, Timestamp()),
                       [&](const std::string& path, const RecordedFile& file) {
                         const auto put = update.put.find(path);
@@ -38,7 +40,8 @@ absl::StatusOr<FileRecord> Files::RecordOf(TableId table, const std::string& par
                      {{"table", table.ToString()}});
   }
   FileRecord record = impl_->files.Of(*row, partition);
-  record.issued = IssuedIds(table);
+  if (registry.Find(table) != nullptr && Ownership(*row).may_write())
+    record.next_write_id = row->next_write_id;
   return record;
 }
 
@@ -49,6 +52,10 @@ std::vector<std::string> Files::StoredPartitions(TableId table) const {
   std::vector<std::string> names;
   for (const auto& [name, seq] : impl_->registry.Partitions(table)) names.push_back(name);
   return names;
+}
+
+bool Files::HasStoredPartition(TableId table, const std::string& name) const {
+  return impl_->registry.HasPartition(table, name);
 }
 
 void Files::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
@@ -84,6 +91,19 @@ std::vector<FileRow> Files::DueFiles(TableId table,
                                      const std::string& partition,
                                      const ScrubCutoff& cutoff) const {
   return impl_->files.DueFiles(table, partition, cutoff);
+}
+
+std::vector<FileRow> Files::OutputFiles(TableId table, const std::string& partition) const {
+  std::vector<FileRow> rows;
+  std::string_view output;  // its entry precedes its files
+  for (const auto& [path, file] : impl_->files.FilesOf(table, partition)) {
+    if (path.ends_with('/')) {
+      output = file.size > 0 ? std::string_view(path) : std::string_view();
+    } else if (!output.empty() && path.starts_with(output)) {
+      rows.push_back({table, partition, path, file});
+    }
+  }
+  return rows;
 }
 
 bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
@@ -155,7 +175,8 @@ void State::Impl::SetDamage(TableId table, const std::string& partition, const a
     damaged[{table, partition}] = why;
   } else if (const std::string* path = row ? files.FindDamaged(table, partition) : nullptr) {
     damaged[{table, partition}] =
-        ChecksumMismatch(PartitionDirectory(row->location, partition) + "/" + *path);
+        WithRemedy(ChecksumMismatch(PartitionDirectory(row->location, partition) + "/" + *path),
+                   RepairCommand(row->name, partition));
   } else {
     damaged.erase({table, partition});
   }

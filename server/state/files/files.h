@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/state/files/table_concerns.h"
+#include "server/state/files/table_condition.h"
 #include "server/state/state.h"
 #include "storage/model/history/retention.h"
 
@@ -22,6 +23,7 @@ struct RecordUpdate {
   std::optional<absl::Status> damage;  // OK: there is none; unset: not verified
   bool rows_changed = false;           // an operator accepted missing or unknown files
   std::set<std::string> undone = {};   // those of `erase` that are in no trash
+  bool restores_inputs = false;        // so `put` may have files that the cleaner once removed
 };
 
 // What reading a recorded file whole has shown.
@@ -44,6 +46,18 @@ struct DuePartition {
 struct ScrubCutoff {
   Timestamp intact{};
   Timestamp damaged{};
+};
+
+// Directories of another system, or of a newer copy of the store, that are to count as committed.
+struct Adoption {
+  struct Directory {
+    std::string partition;
+    IdSet::Interval write_ids = {};
+    TxnId compactor = {};  // of its `_vN`
+  };
+  TableName table;
+  std::vector<Directory> directories = {};
+  IdSet aborted = {};
 };
 
 // What the sweeper needs to decide whether to visit a transactional table.
@@ -75,6 +89,7 @@ class Files {
   absl::StatusOr<FileRecord> RecordOf(TableId table, const std::string& partition) const;
   // Including dropped ones that await their purge; one empty name for an unpartitioned table.
   std::vector<std::string> StoredPartitions(TableId table) const;
+  bool HasStoredPartition(TableId table, const std::string& name) const;
   // No-op if the table or the partition is gone.
   void UpdateRecord(const RecordUpdate& update, Now now, Unit& unit);
   // Of the newest update, delete or overwrite.
@@ -88,35 +103,48 @@ class Files {
   std::vector<FileRow> DueFiles(TableId table,
                                 const std::string& partition,
                                 const ScrubCutoff& cutoff) const;
+  // The files that compactions have written.
+  std::vector<FileRow> OutputFiles(TableId table, const std::string& partition) const;
   // Returns false, and does nothing, if the entry is gone or has another size or checksum by now.
   bool NoteFileCheck(const FileCheck& check, Now now, Unit& unit);
 
   // -- sweeping
   std::vector<SweepTarget> SweepTargets() const;
+  // Unset for a table that is not swept.
+  std::optional<SweepTarget> TargetOf(TableId table) const;
   // The partitions that were written or cleaned after `since`, and possibly more.
   std::map<TableId, std::set<std::string>> UsedSince(CommitSeq since) const;
-  // Snapshots, write ids, compaction and cleaning of the table fail with `why` until this is called
-  // with OK. Not stored: the table's directories are checked again at every start.
-  void SuspendTable(TableId table, const absl::Status& why);
-  absl::Status CheckNotSuspended(TableId table) const;
-  // Stores that the write ids from `id` on are issued after `since`, although some directories are
-  // unchecked. A later check can then tell these writes from another system's.
-  void NoteEarlyWriteId(TableId table, WriteId id, Timestamp since, Unit& unit);
-  // The same, at most hourly, for a table that has not been listed for an hour. A quiet partition
-  // may have held another system's write for days.
-  void DateWriteId(const TableRow& table, WriteId id, Now now, Unit& unit);
-  // For DateWriteId: times that the clocks of the roots have passed. "" is for all other places.
-  void SetStorageTimes(const std::map<std::string, Timestamp>& by_root, Now now, Unit& unit);
-  // All directories of the table have passed the check.
-  void NoteListed(TableId table, Now now, Unit& unit);
-  // Empty for a replica or a dropped table.
-  IssuedWriteIds IssuedIds(TableId table) const;
-  void ForgetEarlyWriteIds(TableId table, Unit& unit);
   // From now on `ids` count as committed. No directory may hold rows of them.
   void ForgetAbortedWriteIds(TableId table, const IdSet& ids, Unit& unit);
   // If snapshots list many aborted transactions, stops listing those below the oldest open one,
   // except those of compactions. Their outcome stays on record.
   void UnlistAbortedTxns(Unit& unit);
+
+  // -- conditions (condition_commands.cc). They are not stored: every start checks all tables.
+  TableCondition ConditionOf(TableId table) const;
+  // The same, as far as it comes from a check of the table's directories.
+  TableCondition LastCheckOf(TableId table) const;
+  // The refusal of snapshots, write ids, compaction and cleaning, or OK.
+  absl::Status CheckNotSuspended(TableId table) const;
+  bool HasSuspendedTables() const;
+  void SetCondition(TableId table, TableCondition condition);
+  // The outcome of a listing of all directories. A failure to list them leaves a table in service.
+  void NoteListed(TableId table, const TableCondition& found, Now now);
+  // Unset if that was before the start.
+  std::optional<MonoTime> ListedAt(TableId table) const;
+
+  // -- whose directories they are (foreign_commands.cc)
+  // Whether the open transaction has named that partition, in a lock or in AddWrites.
+  bool HasDeclared(TxnId txn, TableId table, const std::string& partition) const;
+  // Whether the write with this aborted id has promised to declare its partitions, but not that
+  // one.
+  bool NeverDeclared(const TableRow& table, int64_t write_id, const std::string& partition) const;
+  // Left by release 0.5.0: the first write id of each period in which the table was used unchecked,
+  // and when that began by the storage's clock.
+  std::map<int64_t, Timestamp> EarlyWriteIds(TableId table) const;
+  void ForgetEarlyWriteIds(TableId table, Unit& unit);
+  // Leaves the table unchecked. Errors: kNoSuchTable, kOperationNotAllowed, kInvalidRequest.
+  absl::Status Adopt(const Adoption& adoption, Now now, Unit& unit);
 
   // -- health (table_concerns.cc)
   std::vector<TableConcern> TableConcerns() const;

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/model/attachment_keys.h"
@@ -90,9 +89,7 @@ std::vector<TableName> Files::SuspendedTables() const {
   std::vector<TableName> names;
   for (const auto& [id, suspension] : impl_->suspended) {
     const TableRow* const table = impl_->registry.Find(id);
-    const auto progress = ProgressOf(CheckNotSuspended(id));
-    if (table != nullptr && (!progress || progress == CheckProgress::kFailed))
-      names.push_back(table->name);
+    if (table != nullptr && ConditionOf(id).needs_attention()) names.push_back(table->name);
   }
   std::ranges::sort(names);
   return names;

@@ -11,7 +11,6 @@
 #include "server/state/errors.h"
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/ownership.h"
@@ -90,9 +89,12 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   if (IsInside(command.from, command.to) || IsInside(command.to, command.from))
     return InvalidField("to", "overlaps " + command.from + "; choose another directory");
   if (const Ownership owner(*table); !owner.may_move()) return owner.Refuse(table->name, "move");
-  // The check of a provisional table needs the times of its files, which a copy loses.
   absl::Status suspension = s.CheckNotSuspended(table->id);
-  if (!table->moving_to.empty() || ProvisionalSince(suspension)) return suspension;
+  // The check of early write ids needs the times of the files, which a copy loses.
+  if (!table->moving_to.empty() ||
+      (s.parts.files.ConditionOf(table->id).kind == TableCondition::Kind::kUnchecked &&
+       !s.parts.files.EarlyWriteIds(table->id).empty()))
+    return suspension;
   RelocationPlan plan{*table};
   if (IsTransactional(table->kind) && !IsInside(table->location, command.from)) return plan;
   if (ReasonOf(suspension) == ErrorReason::kTableAheadOfStore) return suspension;

@@ -272,7 +272,13 @@ void RecordFiles(State::Impl& s,
   }
   for (const auto& [table, id] : txn.write_ids.all()) {
     if (listed.contains(table) || s.registry.Find(table) == nullptr) continue;
-    s.files.AddUnrecorded({table, "", id, id}, unit);
+    if (!s.declarations.HasPromised(table, id)) {
+      s.files.AddUnrecorded({table, "", id, id}, unit);
+      continue;
+    }
+    for (const Write& write : WriteSetOf(txn, declared)) {
+      if (write.table == table) s.files.AddUnrecorded({table, directories.Of(write), id, id}, unit);
+    }
   }
   // An engine may add a partition after it has committed the files.
   for (const Write& write : new_partitions) {

@@ -89,10 +89,11 @@ bool Components::Add(const ComponentRow& row) {
   return true;
 }
 
-std::vector<ComponentRow> Components::TakeDynamic(TxnId txn, TableId table) {
+template <class Matches>
+std::vector<ComponentRow> Components::TakeIf(TxnId txn, TableId table, Matches matches) {
   std::vector<ComponentRow> taken;
   ForEachOf(table, [&](const Component& c) {
-    if (c.dynamic) taken.push_back(RowOf(txn, c));
+    if (matches(c)) taken.push_back(RowOf(txn, c));
   });
   if (taken.empty()) return taken;
   if (all_->many != nullptr) {
@@ -103,10 +104,28 @@ std::vector<ComponentRow> Components::TakeDynamic(TxnId txn, TableId table) {
   return taken;
 }
 
+std::vector<ComponentRow> Components::TakeDynamic(TxnId txn, TableId table) {
+  return TakeIf(txn, table, [](const Component& c) { return c.dynamic; });
+}
+
+std::vector<ComponentRow> Components::Take(TxnId txn, TableId table, std::string_view partition) {
+  return TakeIf(txn, table, [&](const Component& c) { return c.partition() == partition; });
+}
+
 bool Components::Names(TableId table) const {
   bool found = false;
   ForEachOf(table, [&](const Component&) { found = true; });
   return found;
+}
+
+bool Components::Names(TableId table, std::string_view partition) const {
+  if (all_ == nullptr) return false;
+  const auto matches = [&](const Component& c) {
+    return c.table == table && c.partition() == partition;
+  };
+  if (all_->many == nullptr) return matches(all_->only);
+  const auto first = all_->many->lower_bound(Key{table, partition, WriteOp::kInsert});
+  return first != all_->many->end() && matches(*first);
 }
 
 std::vector<ComponentRow> Components::Rows(TxnId txn) const {

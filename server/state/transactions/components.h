@@ -21,7 +21,10 @@ class Components {
   bool Add(const ComponentRow& row);
   // Takes the placeholders of dynamic partitions of one table away, and says which they were.
   std::vector<ComponentRow> TakeDynamic(TxnId txn, TableId table);
+  // The same for the components of one partition.
+  std::vector<ComponentRow> Take(TxnId txn, TableId table, std::string_view partition);
   bool Names(TableId table) const;
+  bool Names(TableId table, std::string_view partition) const;
   // All of them, in order, as rows of `txn`.
   std::vector<ComponentRow> Rows(TxnId txn) const;
 
@@ -57,6 +60,8 @@ class Components {
   // Those of one table, without a look at the others.
   template <class Visit>
   void ForEachOf(TableId table, Visit visit) const;
+  template <class Matches>
+  std::vector<ComponentRow> TakeIf(TxnId txn, TableId table, Matches matches);
 
   std::unique_ptr<All> all_;  // null: there are none
 };

@@ -103,10 +103,8 @@ void State::Impl::EndTxn(TxnId id, const Ending& ending, Now now, Unit& unit) {
     unit.events().Committed(id, row.type, {});
   }
   for (const auto& [table, write_id] : txn->write_ids.all()) {
-    write_ids.Resolve(table,
-                      write_id,
-                      committed ? WriteIds::Outcome::kCommitted : WriteIds::Outcome::kAborted,
-                      unit);
+    using enum WriteIds::Outcome;
+    ResolveWriteId(*txn, table, committed ? kCommitted : kAborted, unit);
     if (!committed && registry.Find(table) != nullptr) changes.Record(table, "", unit.seq());
   }
   if (committed && options.serves_thrift) RememberCommit(*this, *txn, unit);
@@ -180,6 +178,7 @@ void State::KeepLeases(const State& before, Now now) {
   const Impl& was = *before.impl_;
   s.suspended = was.suspended;
   s.damaged = was.damaged;
+  s.listed_at = was.listed_at;
   for (const auto& [id, loaded] : s.txns.open()) {
     const OpenTxn* const known = was.txns.Find(id);
     if (known == nullptr) continue;

@@ -136,7 +136,7 @@ absl::StatusOr<AllocatedWriteIds> State::Replicate(const ReplicateWriteIds& comm
                     table.next_write_id.value()));
   }
   TakeSourceWriteIds(s, table.id, WriteId(wanted.front().second.value() - 1), unit);
-  for (const auto& [txn, write_id] : wanted) s.GiveWriteId(*s.txns.Find(txn), table.id, now, unit);
+  for (const auto& [txn, write_id] : wanted) s.GiveWriteId(*s.txns.Find(txn), table.id, unit);
   return answer;
 }
 

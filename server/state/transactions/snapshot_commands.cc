@@ -8,7 +8,6 @@
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/ownership.h"
 
@@ -160,9 +159,8 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
   std::vector<const TableRow*> tables;
   for (const TableName& name : command.tables) {
     SKEP_ASSIGN_OR_RETURN(const TableRow* table, s.ResolveAsOf(txn->row, name));
-    const absl::Status suspension = s.CheckNotSuspended(table->id);
-    if (!command.checks_files || ProgressOf(suspension) != CheckProgress::kPartial)
-      SKEP_RETURN_IF_ERROR(suspension);
+    if (!command.checks_files || !files().ConditionOf(table->id).reads_by_partition)
+      SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(table->id));
     if (!command.checks_files) SKEP_RETURN_IF_ERROR(s.CheckNotDamaged(table->id));
     if (const auto error = table->properties.find(kFollowErrorProperty);
         error != table->properties.end())

@@ -1,17 +1,16 @@
 // What a transaction writes: its write id of each table, and the partitions it declares.
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/ownership.h"
+#include "storage/model/partition_value.h"
 
 namespace skep::state {
 
@@ -37,7 +36,6 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
   std::set<TxnId> txns(command.txns.begin(), command.txns.end());
   if (txns.empty()) return InvalidField("txn_ids", "names no transaction");
   TableId table;
-  std::optional<Timestamp> provisional_since;
   for (TxnId id :
        txns) {  // all or none of them: nothing is given out before each is checked (WID-3)
     SKEP_ASSIGN_OR_RETURN(const OpenTxn* txn, s.Use(id, now, unit));
@@ -45,9 +43,8 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(*row, "write to"));
-    const absl::Status suspension = s.CheckNotSuspended(row->id);
-    provisional_since = ProvisionalSince(suspension);
-    if (!command.declares_partitions || !provisional_since) SKEP_RETURN_IF_ERROR(suspension);
+    if (!command.declares_partitions || !files().ConditionOf(row->id).writes_by_partition)
+      SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->id));
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {
       return TableMayNot(
           row->name, "write to", "it is read-only; unset its property skep.read.only");
@@ -65,24 +62,41 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
       continue;
     }
     if (!own.is_none()) {
-      s.write_ids.Resolve(table, own, WriteIds::Outcome::kAborted, unit);
+      s.ResolveWriteId(*txn, table, WriteIds::Outcome::kAborted, unit);
       s.changes.Record(table, "", unit.seq());
     }
-    answer.ids.emplace_back(id, s.GiveWriteId(*txn, table, now, unit));
-    if (provisional_since)
-      s.parts.files.NoteEarlyWriteId(table, answer.ids.back().second, *provisional_since, unit);
+    answer.ids.emplace_back(id, s.GiveWriteId(*txn, table, unit));
+    if (command.declares_partitions && !s.registry.Find(table)->schema.partition_columns.empty())
+      s.declarations.Promise(table, answer.ids.back().second, unit);
   }
   return answer;
 }
 
-WriteId State::Impl::GiveWriteId(OpenTxn& txn, TableId table, Now now, Unit& unit) {
+WriteId State::Impl::GiveWriteId(OpenTxn& txn, TableId table, Unit& unit) {
   TableRow& row = *registry.Change(table);
   const WriteId given = std::exchange(row.next_write_id, row.next_write_id.Next());
-  parts.files.DateWriteId(row, given, now, unit);
   txn.write_ids.Set(table, given);
   write_ids.Allocate(table, given, txn.row.id, unit);
   unit.events().Allocated(EventTableOf(table), txn.row.id, given);
   return given;
+}
+
+void State::Impl::ResolveWriteId(const OpenTxn& txn,
+                                 TableId table,
+                                 WriteIds::Outcome outcome,
+                                 Unit& unit) {
+  const WriteId id = txn.write_ids.Of(table);
+  write_ids.Resolve(table, id, outcome, unit);
+  if (!declarations.HasPromised(table, id)) return;
+  const TableRow* const row = registry.Find(table);
+  if (outcome == WriteIds::Outcome::kCommitted || row == nullptr)
+    return declarations.Commit(table, id, unit);
+  std::set<std::string> declared;
+  for (const ComponentRow& component : txn.components.Rows(txn.row.id)) {
+    if (component.table == table && !component.partition.empty())
+      declared.insert(NormalizePartitionName(component.partition, row->schema.partition_columns));
+  }
+  declarations.Abort(table, id, declared, unit);
 }
 
 absl::Status State::AddWrites(const AddPartitions& command, Now now, Unit& unit) {
@@ -93,6 +107,17 @@ absl::Status State::AddWrites(const AddPartitions& command, Now now, Unit& unit)
   for (const std::string& partition : command.partitions) {
     SKEP_ASSIGN_OR_RETURN(Write write, s.CheckWrite(txn->row, *table, partition, command.op));
     writes.push_back(std::move(write));
+  }
+  if (command.withdraws) {
+    // A lock may have declared the partition already.
+    for (const Write& write : writes) {
+      for (ComponentRow& row : txn->components.Take(command.txn, table->id, write.partition))
+        unit.Add(EraseComponent{std::move(row)});
+    }
+    const WriteId id = txn->write_ids.Of(table->id);
+    if (!id.is_none() && table->schema.partition_columns.empty())
+      s.declarations.Promise(table->id, id, unit);
+    return absl::OkStatus();
   }
   // The placeholders have done their duty (DYN-3); a commit that does not declare the table
   // completely still counts as an update of all of it.

@@ -7,7 +7,6 @@
 
 #include "server/state/history/row_places.h"
 #include "server/state/impl.h"
-#include "server/state/table_check.h"
 #include "storage/model/file_ownership.h"
 #include "storage/model/known_properties.h"
 
@@ -20,9 +19,9 @@ void State::Impl::LeaveTrashOf(const TableRow& table, Now now, Unit& unit) {
       LeaveTrashBeside(table, storage.location, unit);
     return;
   }
-  const auto suspension = suspended.find(table.id);
+  const TableCondition checked = parts.files.LastCheckOf(table.id);
   const bool is_held = ForbidsCleanup(table.properties) || !CheckNotDamaged(table.id).ok() ||
-                       (suspension != suspended.end() && !ProgressOf(suspension->second.why));
+                       (checked.is_suspended() && !checked.awaits_check());
   attachments.Set(kTrashInsideKey, table.location, LeftTrash{unit.seq(), now.wall, is_held}, unit);
 }
 

@@ -42,7 +42,8 @@ absl::Status CheckInputsOf(fs::FileSystem& fs,
                            const std::string& dir,
                            const acid::AcidDirName& output,
                            DirsByName hidden,
-                           TableKind kind) {
+                           TableKind kind,
+                           const FileRecord* record) {
   std::erase_if(hidden, [&](const auto& one) { return !MayReplace(output, one.second); });
   if (hidden.empty()) return absl::OkStatus();
   // Trouble with a manifest or with obsolete files must not fail a read of the live files.
@@ -54,8 +55,10 @@ absl::Status CheckInputsOf(fs::FileSystem& fs,
   for (const auto& [name, input] : hidden) {
     if (!WasToBeRead(input, read, hidden)) continue;
     const FileSizes files = table::ListDataFiles(fs, dir, input, kind).value_or(FileSizes());
+    const bool is_known = record != nullptr && record->unrecorded.CountWithin(
+                                                   input.min_write_id, input.max_write_id) == 0;
     for (const auto& [path, size] : files) {
-      if (size > 0 && !manifest->contains(path))
+      if (size > 0 && !manifest->contains(path) && (!is_known || record->files.contains(path)))
         return UnmergedError(fs::JoinPath(dir, path), "covered by " + output.name);
     }
   }
@@ -68,7 +71,8 @@ absl::Status CheckNoInputMissed(fs::FileSystem& fs,
                                 const std::string& dir,
                                 const acid::Selection& selection,
                                 const WriteIdSnapshot& write_ids,
-                                TableKind kind) {
+                                TableKind kind,
+                                const FileRecord* record) {
   DirsByName hidden;
   for (const std::string& name : selection.obsolete) AddIfAcidDir(name, hidden);
   std::erase_if(hidden, [&](const auto& one) {
@@ -77,10 +81,10 @@ absl::Status CheckNoInputMissed(fs::FileSystem& fs,
     return write_ids.ids.RangeValidity(first, name.max_write_id) == RangeAnswer::kNone;
   });
   if (selection.base)
-    SKEP_RETURN_IF_ERROR(CheckInputsOf(fs, dir, selection.base->name, hidden, kind));
+    SKEP_RETURN_IF_ERROR(CheckInputsOf(fs, dir, selection.base->name, hidden, kind, record));
   for (const acid::AcidDir& delta : selection.deltas) {
     if (!delta.name.statement)
-      SKEP_RETURN_IF_ERROR(CheckInputsOf(fs, dir, delta.name, hidden, kind));
+      SKEP_RETURN_IF_ERROR(CheckInputsOf(fs, dir, delta.name, hidden, kind, record));
   }
   return absl::OkStatus();
 }

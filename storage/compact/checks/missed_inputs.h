@@ -6,17 +6,20 @@
 
 #include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
+#include "storage/model/file_record.h"
 #include "storage/model/table.h"
 
 namespace skep::compact {
 
 // Refuses a read of `selection` if an output in it hides committed rows that its manifest shows it
 // not to have. Only the directories in `selection.obsolete` are looked at. Unlike the cleaner's
-// proof, this passes whatever is in doubt. Errors: kMalformedDirectory, with the way out.
+// proof, this passes whatever is in doubt, such as a file that `record` shows no commit to have
+// written. Errors: kMalformedDirectory.
 absl::Status CheckNoInputMissed(fs::FileSystem& fs,
                                 const std::string& dir,
                                 const acid::Selection& selection,
                                 const WriteIdSnapshot& write_ids,
-                                TableKind kind);
+                                TableKind kind,
+                                const FileRecord* record = nullptr);
 
 }  // namespace skep::compact

@@ -39,10 +39,7 @@ absl::StatusOr<std::vector<table::UnreadFile>> FindSkippedFiles(fs::FileSystem& 
   for (const Unmerged& unmerged : proof->unmerged) {
     files.push_back({.path = fs::JoinPath(dir, unmerged.name),
                      .reason = "is hidden by a compaction that did not read it",
-                     .advice = "If its rows belong to the table, bring back any cleaned inputs "
-                               "with `skepctl trash restore`, move that compaction's output out of "
-                               "the table, run `skepctl accept-files` if Skep serves the table, "
-                               "and compact again; if not, move it out"});
+                     .advice = "It is a stale copy, or that compaction has missed its rows"});
   }
   return files;
 }

@@ -25,11 +25,12 @@ constexpr std::string_view kWriteIdsSuffix = ".write-ids";
 constexpr int64_t kMaxSmallFileBytes = 64 << 20;
 
 absl::Status NameIsTaken(const std::string& target) {
-  return MakeError(ErrorReason::kAlreadyExists,
-                   Printable(target) +
-                       " already exists, so nothing was restored; move it away or restore to "
-                       "another directory with --to",
-                   {{"path", target}});
+  return MakeError(
+      ErrorReason::kAlreadyExists,
+      Printable(target) +
+          " already exists, so nothing was restored; run `skepctl repair`, or restore to "
+          "another directory with --to",
+      {{"path", target}});
 }
 
 // Copies the objects at or below `from` that `to` lacks. An object appears whole or not at all.

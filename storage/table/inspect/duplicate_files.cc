@@ -51,8 +51,8 @@ absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceF
     if (is_new) continue;
     return CorruptError(
         file.path,
-        fmt::format("row id ({},{},{}) is also in {}; if one of the files is a copy or a failed "
-                    "task attempt, move it out of the table",
+        fmt::format("row id ({},{},{}) is also in {}, so one of the files is a copy or a failed "
+                    "task attempt",
                     key->original_write_id,
                     key->bucket,
                     key->row_id,

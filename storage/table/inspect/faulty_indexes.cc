@@ -1,12 +1,11 @@
 #include "storage/table/inspect/faulty_indexes.h"
 
-#include <absl/strings/str_replace.h>
-
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/orc/read/faulty_index.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 #include "storage/table/file_facts.h"
 
 namespace skep::table {
@@ -64,8 +63,8 @@ std::string DescribeFaultyIndex(const std::string& path) {
 }
 
 std::string FaultyIndexRemedy(const std::string& object) {
-  return "the rows are intact; to rewrite the file, run: skepctl compact '" +
-         absl::StrReplaceAll(object, {{"'", "'\\''"}}) + "' --type major";
+  return "the rows are intact; to rewrite the file, run: skepctl compact " + ShellWord(object) +
+         " --type major";
 }
 
 }  // namespace skep::table

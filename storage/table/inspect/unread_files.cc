@@ -145,8 +145,7 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
     }
     found.push_back({path, "is " + judged.because});
     found.back().behind_base = judged.verdict == acid::Verdict::kObsolete;
-    found.back().advice =
-        "If it holds rows that the base lacks, load it into the table; if not, move it out";
+    found.back().advice = "If it holds rows that the base lacks, load it into the table";
   }
   return found;
 }
@@ -172,8 +171,7 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
       if (data) {
         found.push_back({.path = path,
                          .reason = "is outside the table's partitions",
-                         .advice = "Unless it belongs to an open or aborted write, move it out. "});
-        found.back().advice += kAdviceOnOutsideFiles;
+                         .advice = kAdviceOnOutsideFiles});
       }
     }
   }

@@ -18,7 +18,7 @@ namespace skep::table {
 struct UnreadFile {
   std::string path;
   std::string reason;  // continues the path: "has a hidden name"
-  std::string advice = "Move it out; unless it is a copy, add its rows with `skepctl ingest`";
+  std::string advice = "Unless it is a copy, add its rows with `skepctl ingest`";
   // An original file beside a base. That is normal between a compaction and its cleaning.
   bool behind_base = false;
 
@@ -49,10 +49,9 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
                                                         const acid::Selection& selection,
                                                         TableKind kind = TableKind::kFullAcid);
 
-// Follows the advice to move a directory out of a transactional table.
 inline constexpr char kAdviceOnOutsideFiles[] =
-    "To keep its rows, then use `skepctl load` or LOAD DATA, or, if it has bases or deltas, "
-    "register it as another table in a warehouse root and insert them from there";
+    "To keep its rows, use `skepctl load` or LOAD DATA, or, if it has bases or deltas, "
+    "`skepctl repair`";
 
 // Searches the levels above the leaf `partitions` of a table. An unpartitioned table has one
 // partition with an empty name, and nothing outside it.

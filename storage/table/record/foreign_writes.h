@@ -1,53 +1,39 @@
 #pragma once
 
-// Recognizes the bases and deltas of writes that the store does not know, such as another system's.
-// A snapshot takes them for uncommitted, so the comparison with the record passes over them.
+// Bases and deltas of writes that the store does not know, such as another system's. A snapshot
+// takes them for uncommitted, so the comparison with the record passes over them.
 
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include "storage/acid/selection.h"
 #include "storage/fs/file_system.h"
-#include "storage/model/file_record.h"
 #include "storage/model/rows.h"
-#include "storage/model/snapshot.h"
 
 namespace skep::table {
 
-// For one partition. The checks fail with kTableAheadOfStore, or with an error of reading.
-class ForeignWriteCheck {
- public:
-  // The references must outlive this.
-  ForeignWriteCheck(fs::FileSystem& fs,
-                    const TableRow& table,
-                    const WriteIdSnapshot& write_ids,
-                    const FileRecord& record)
-      : fs_(fs), table_(table), write_ids_(write_ids), record_(record) {}
+// The directory with the highest write id, if that is `next` or above. It may be a concurrent
+// writer's, unless `next` is newer than the listing. Null if `next` is none.
+const acid::AcidDirName* FindUnissued(const acid::Listing& listing, WriteId next);
+// These continue the name of a directory.
+std::string DescribeUnissued(const acid::AcidDirName& dir, WriteId next);
+std::string DescribeUndeclared(int64_t write_id);
 
-  // Both of the following.
-  absl::Status Run(const acid::Listing& listing) const;
-  // Finds an unrecorded directory that is older than the period in which its write id was issued.
-  absl::Status CheckEarlyIds(const acid::Listing& listing) const;
-  // Finds a write id that has not been issued. Unless the record is newer than the listing, that
-  // may be a concurrent writer's, so the caller must confirm the error with IsStillAhead.
-  absl::Status CheckIssued(const acid::Listing& listing) const;
+// For a writer that is about to declare partitions: none may have a directory with its write id,
+// apart from one named `own`. Errors: AheadOfStore; those of listing.
+absl::Status CheckUnwritten(fs::FileSystem& fs,
+                            const TableRow& table,
+                            WriteId write_id,
+                            const std::vector<std::string>& partitions,
+                            const std::string& own = "");
 
-  // The error for the directory `name`, with the ways out.
-  absl::Status AheadOfStore(const std::string& name, std::string_view why) const;
-
- private:
-  std::string PathOf(const std::string& name) const;
-  std::string AdviceOnReusedIds() const;
-
-  fs::FileSystem& fs_;
-  const TableRow& table_;
-  const WriteIdSnapshot& write_ids_;
-  const FileRecord& record_;
-};
-
-// Whether a check's kTableAheadOfStore holds for `issued`, which is newer than the listing.
-bool IsStillAhead(const absl::Status& error, const IssuedWriteIds& issued);
+// The kTableAheadOfStore for the directory `name`, with its remedy.
+absl::Status AheadOfStore(const TableRow& table,
+                          const std::string& partition,
+                          const std::string& name,
+                          std::string_view why);
 
 }  // namespace skep::table

@@ -143,9 +143,9 @@ class RecordComparer {
     const auto dir = acid::ParseDirName(name).value_or(std::nullopt);
     if (!dir) return;
     if (problem.kind != ProblemKind::kUnexpected) {
-      const auto [known, is_new] = replaceable_.try_emplace(dir->name);
-      if (is_new) known->second = FindReplaceableOutput(fs_, dir_, listing, *dir);
-      problem.replaceable_output = known->second;
+      const auto [known, is_new] = has_inputs_.try_emplace(dir->name);
+      if (is_new) known->second = HasInputsInPlace(fs_, dir_, listing, *dir);
+      problem.has_inputs = known->second;
     } else if (name == problem.path) {
       problem.hides = FirstHiddenBy(*dir, listing);
     }
@@ -319,7 +319,7 @@ class RecordComparer {
   const acid::Visibility& visibility_;
   FilesByDirectory recorded_;
   FilesByDirectory found_;
-  std::map<std::string, std::vector<std::string>> replaceable_;  // by directory
+  std::map<std::string, bool> has_inputs_;  // by directory
   FileComparison result_;
 };
 

@@ -46,7 +46,7 @@ class FakeTransaction final : public client::TransactionCore {
                                                    const std::vector<std::string>&) override {
     return std::vector<FileRecord>();
   }
-  void ReportDamage(const TableName&, const std::string&) override {}
+  void ReportDamage(const TableName&, const std::string&, const std::string&) override {}
   absl::StatusOr<client::TableInfo> GetTable(const TableName& name) override {
     if (name == table.name) return table;
     return MakeError(ErrorReason::kNoSuchTable, name.ToString());

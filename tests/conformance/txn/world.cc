@@ -127,11 +127,7 @@ class World::NoDirectories final : public duties::DirectoryPort {
                        Done<duties::RegisterScanResult> done) override {
     done(None());
   }
-  void AuditTable(TableName,
-                  std::string,
-                  duties::AuditMode,
-                  std::vector<std::string>,
-                  Done<duties::AuditReport> done) override {
+  void AuditTable(duties::TableAudit, Done<duties::AuditReport> done) override {
     done(duties::AuditReport());
   }
   void ListDirectories(TableName,

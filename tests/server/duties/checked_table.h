@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,7 +14,7 @@
 
 #include "server/duties/checks/sweeper.h"
 #include "server/duties/checks/table_checker.h"
-#include "server/state/table_check.h"
+#include "storage/base/status_macros.h"
 #include "storage/fs/forwarding_file_system.h"
 #include "tests/server/duties/duty_world.h"
 
@@ -35,14 +34,14 @@ class TableCheckerTest : public ::testing::Test {
   void RestartOnBackup() {
     world_.port.stored() = backup_;
     world_.port.Restart();
-    checker_.SuspendTables(state());
+    TableChecker::SuspendTables(state());
   }
 
   // Waits as a call does.
   absl::Status Need(std::optional<Names> partitions, CheckNeed::Use use = CheckNeed::Use::kRead) {
     const CheckNeed need{table_, std::move(partitions), use};
     checker_.Begin(state(), table_);
-    while (!checker_.Verdict(state(), need).ok()) {
+    while (!Verdict(need).ok()) {
       bool woken = false;
       const auto waiter = std::make_shared<TableChecker::Waiter>([&] { woken = true; });
       if (!checker_.Await(state(), need, waiter)) break;
@@ -50,7 +49,11 @@ class TableCheckerTest : public ::testing::Test {
       }
       if (!woken) return absl::InternalError("the waiter was not called");
     }
-    return checker_.Verdict(state(), need);
+    return Verdict(need);
+  }
+
+  absl::Status Verdict(const CheckNeed& need) {
+    return checker_.Verdict(state(), need, world_.clock.MonoNow());
   }
 
   absl::Status TryToGetWriteId() {
@@ -74,13 +77,6 @@ class DenyingFs final : public fs::ForwardingFileSystem {
   using ForwardingFileSystem::ForwardingFileSystem;
   std::set<std::string> denied;
   std::atomic<int> requests = 0;  // in partitions
-  std::chrono::minutes lead{0};   // of the storage's clock over the real one
-
-  absl::StatusOr<fs::FileInfo> Stat(const std::string& path) override {
-    absl::StatusOr<fs::FileInfo> info = ForwardingFileSystem::Stat(path);
-    if (info.ok() && path.find(".clock") != std::string::npos) info->modified += lead;
-    return info;
-  }
 
  private:
   absl::Status CheckUse(const std::string& path, fs::PathUse /*use*/) override {
@@ -92,22 +88,18 @@ class DenyingFs final : public fs::ForwardingFileSystem {
   }
 };
 
-// The same table with a watermark. Another system writes to it while the server is down.
-class ProvisionalTableTest : public TableCheckerTest {
+// A table that can be written while it is checked. Another system writes to it too.
+class SharedTableTest : public TableCheckerTest {
  protected:
   void SetUp() override {
     table_ = world_.CreateTable("p", "k int").id;
     for (int k = 1; k <= 3; ++k) world_.InsertOne("p", "k=" + std::to_string(k));
-    checks_.emplace(world_, fs_);
   }
 
   void KillAndStart() {
-    checks_->watermarks.Review(state());
-    world_.executor.RunReady();
-    AwaitLaterFileTimes();
     world_.port.Restart();
     checks_.emplace(world_, fs_);
-    checks_->checker.SuspendTables(state());
+    TableChecker::SuspendTables(state());
   }
 
   // Also runs the next server until the table can be written.
@@ -116,34 +108,35 @@ class ProvisionalTableTest : public TableCheckerTest {
     checks_->checker.Begin(state(), table_);
     checks_->executor.RunOne();
     world_.executor.RunReady();
-    ASSERT_TRUE(state::ProvisionalSince(Suspension()));
-  }
-
-  void AwaitLaterFileTimes() {
-    const std::string path = world_.Warehouse() + "/clock";
-    const auto now = [&] {
-      std::ofstream(path) << "x";
-      return world_.fs.Stat(path).value().modified;
-    };
-    for (const Timestamp before = now(); now() == before;) {
-    }
+    ASSERT_TRUE(state().files().ConditionOf(table_).writes_by_partition);
   }
 
   std::string WriteDelta(const std::string& partition, WriteId id) {
     const std::string name = acid::DeltaDirName(acid::DirKind::kDelta, id, id, 0);
     compact::WriteAcidFile(
         world_.fs, world_.Dir("p", partition), name, {{.write_id = id.value(), .id = -1}});
-    std::string dir = fs::JoinPath(world_.Dir("p", partition), name);
-    for (const std::string& path : {dir, dir + "/bucket_00000"})
-      std::filesystem::last_write_time(path, std::filesystem::last_write_time(path) + fs_.lead);
-    return dir;
+    return fs::JoinPath(world_.Dir("p", partition), name);
   }
 
-  void Write(bool commits) {
-    if (commits) return world_.InsertOne("p", "k=1");
+  // Begins a write to k=1, as Skep's own writers do. Returns its directory.
+  std::string BeginWrite(TxnId txn) {
+    const WriteId id = world_.Table("p").next_write_id;
+    EXPECT_TRUE(world_.port
+                    .Do([&](state::State& s, state::Now now, state::Unit& unit) {
+                      const state::AllocateWriteIds command{
+                          .table = NameOf("p"), .txns = {txn}, .declares_partitions = true};
+                      SKEP_RETURN_IF_ERROR(s.Allocate(command, now, unit).status());
+                      return s.AddWrites({txn, NameOf("p"), {"k=1"}, WriteOp::kInsert}, now, unit);
+                    })
+                    .ok());
+    return WriteDelta("k=1", id);
+  }
+
+  std::string AbortWrite() {
     const TxnId txn = world_.Open();
-    WriteDelta("k=1", world_.Allocate(txn, "p"));
+    std::string dir = BeginWrite(txn);
     world_.Abort(txn);
+    return dir;
   }
 
   void FinishCheck() {
@@ -158,14 +151,7 @@ class ProvisionalTableTest : public TableCheckerTest {
   }
 
   Sweeper MakeSweeper(std::chrono::milliseconds interval = std::chrono::seconds(5)) {
-    return {{.interval = interval,
-             .aborted_retention = std::chrono::days(7),
-             .quiet_interval = quiet_interval_,
-             .watermarks = &checks_->watermarks},
-            world_.port,
-            world_.executor,
-            world_.clock,
-            fs_};
+    return {{.interval = interval}, world_.port, world_.executor, world_.clock, fs_};
   }
 
   absl::Status Suspension() { return state().files().CheckNotSuspended(table_); }
@@ -173,16 +159,14 @@ class ProvisionalTableTest : public TableCheckerTest {
   struct Checks {
     Checks(DutyWorld& world, fs::FileSystem& fs)
         : executor(world.clock),
-          watermarks({.roots = {world.Warehouse()}, .many_partitions = 2},
-                     world.executor,
-                     world.clock,
-                     fs),
-          checker({.many_partitions = 2, .watermarks = &watermarks}, world.port, executor, fs) {}
+          checker(
+              {.many_partitions = 2, .is_store_current = [](const std::string&) { return true; }},
+              world.port,
+              executor,
+              fs) {}
     testing::ManualExecutor executor;
-    Watermarks watermarks;
     TableChecker checker;
   };
-  std::chrono::hours quiet_interval_ = std::chrono::days(7);
   DenyingFs fs_{world_.fs};
   std::optional<Checks> checks_;
 };

@@ -105,8 +105,9 @@ TEST_F(DirectoryDeskTest, ListsWhatEachDirectoryIsFor) {
 // The cleaner never removes them, so they are nothing that waits for it.
 TEST_F(DirectoryDeskTest, AcceptsNoFilesWhileACompactionRuns) {
   const auto audit = [&](AuditMode mode) {
-    return Answer<AuditReport>(
-        [&](auto done) { desk_.AuditTable(NameOf("t"), "", mode, {}, std::move(done)); });
+    return Answer<AuditReport>([&](auto done) {
+      desk_.AuditTable({.table = NameOf("t"), .mode = mode}, std::move(done));
+    });
   };
   world_.CreateTable("t");
   for (int i = 0; i < 2; ++i) world_.InsertOne("t");

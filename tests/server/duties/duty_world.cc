@@ -56,7 +56,7 @@ TxnId DutyWorld::Open(TxnType type) {
 
 WriteId DutyWorld::Allocate(TxnId txn, const std::string& name) {
   auto ids = port.Do([&](State& s, Now now, Unit& unit) {
-    return s.Allocate({.table = NameOf(name), .txns = {txn}, .declares_partitions = true}, now, unit);
+    return s.Allocate({.table = NameOf(name), .txns = {txn}}, now, unit);
   });
   EXPECT_THAT(ids, IsOk());
   return ids.ok() ? ids->ids.at(0).second : WriteId();

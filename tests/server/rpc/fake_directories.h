@@ -29,11 +29,7 @@ class FakeDirectories final : public duties::DirectoryPort {
                        Done<std::vector<duties::DirectoryInfo>> done) override {
     done(entries);
   }
-  void AuditTable(TableName,
-                  std::string,
-                  duties::AuditMode,
-                  std::vector<std::string>,
-                  Done<duties::AuditReport> done) override {
+  void AuditTable(duties::TableAudit, Done<duties::AuditReport> done) override {
     done(duties::AuditReport());
   }
   void ExplainCleaner(std::optional<TableName>,

@@ -102,7 +102,7 @@ absl::Status RepairTransactional(Context& context,
   return context.parser.ErrorAt(name.offset,
                                 Printable(outside[0].path) +
                                     " is in no partition, and a transactional table gets its "
-                                    "partitions from writes; move it out. " +
+                                    "partitions from writes. " +
                                     table::kAdviceOnOutsideFiles,
                                 ErrorReason::kNotSupported);
 }

@@ -1,0 +1,139 @@
+#include "client/catalog/repair/foreign_planner.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "storage/acid/markers.h"
+#include "storage/acid/obsolete.h"
+#include "storage/fs/location.h"
+#include "storage/table/record/file_problem.h"
+#include "storage/table/record/rebalance_check.h"
+
+namespace skep::client {
+namespace {
+
+class ForeignPlanner {
+ public:
+  ForeignPlanner(fs::FileSystem& fs, const RepairOptions& options, RepairPlan& plan)
+      : fs_(fs), options_(options), plan_(plan) {}
+
+  void Run(const v1::ListForeignWritesResponse& found) {
+    for (const v1::ForeignWrite& write : found.writes()) {
+      const acid::AcidDirName name = NameOf(write);
+      if (!name.visibility.is_none() || write.kind() == v1::ForeignWrite::KIND_ABORTED) continue;
+      foreign_.Add(name.max_write_id);
+      if (write.kind() == v1::ForeignWrite::KIND_UNFINISHED) unfinished_.Add(name.max_write_id);
+    }
+    for (const v1::ForeignWrite& write : found.writes()) {
+      if (write.kind() != v1::ForeignWrite::KIND_ABORTED) PlanForeign(write);
+    }
+    const auto sets_aside = [](const RepairStep& step) {
+      return step.action == RepairStep::Action::kSetAside;
+    };
+    if (std::ranges::all_of(plan_.steps, sets_aside)) return;
+    for (const v1::ForeignWrite& write : found.writes()) {
+      if (write.kind() == v1::ForeignWrite::KIND_ABORTED) PlanAborted(write);
+    }
+  }
+
+ private:
+  static acid::AcidDirName NameOf(const v1::ForeignWrite& write) {
+    return acid::ParseDirName(write.name()).value_or(std::nullopt).value_or(acid::AcidDirName());
+  }
+
+  std::string DirectoryOf(const v1::ForeignWrite& write) const {
+    return PartitionDirectory(plan_.table.location, write.partition());
+  }
+
+  bool HasFile(const v1::ForeignWrite& write, std::string_view name) const {
+    return fs_.Stat(fs::JoinPath(fs::JoinPath(DirectoryOf(write), write.name()), name)).ok();
+  }
+
+  // Whether it matters that the compaction committed, and the files do not show that it did. Hive's
+  // may have failed halfway, and deletes name other rows after a rebalance.
+  bool IsUnclearOutput(const v1::ForeignWrite& write) const {
+    const acid::AcidDirName output = NameOf(write);
+    if (output.visibility.is_none()) return false;
+    const auto is_input = [&](const fs::DirEntry& entry) {
+      const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
+      return name && acid::Covers(output, *name) && !table::AreOfOneCompaction(output, *name);
+    };
+    return std::ranges::any_of(fs_.List(DirectoryOf(write)).value_or(std::vector<fs::DirEntry>()),
+                               is_input) &&
+           (!HasFile(write, acid::kManifestFile) ||
+            table::MayBeRebalanced(fs_, fs::JoinPath(DirectoryOf(write), write.name())));
+  }
+
+  void PlanForeign(const v1::ForeignWrite& write) {
+    const acid::AcidDirName name = NameOf(write);
+    const int64_t next = plan_.table.next_write_id.value();
+    const bool is_output = !name.visibility.is_none();
+    IdSet ids;
+    ids.AddRange(is_output ? std::min(next, name.max_write_id) : name.min_write_id,
+                 name.max_write_id);
+    if (write.kind() == v1::ForeignWrite::KIND_UNFINISHED ||
+        HasFile(write, acid::kUnfinishedFile) || (!is_output && ids.Without(unfinished_).empty()))
+      return Add(write,
+                 RepairStep::Action::kSetAside,
+                 "its write has an unfinished file, so it did not commit");
+    const std::string named_as = IsUnclearOutput(write) ? "v" + name.visibility.ToString() : "";
+    std::optional<IdSet> committed = options_.CommittedOf(ids);
+    if (!named_as.empty() && committed != IdSet()) committed.reset();
+    if (options_.committed.compactions.Contains(name.visibility.value())) committed = ids;
+    if (options_.aborted.compactions.Contains(name.visibility.value())) committed.emplace();
+    if (!committed)
+      return Add(write, RepairStep::Action::kAsk, "it " + write.reason(), ids, named_as);
+    // Only ids that the store has not issued can still be marked as aborted.
+    if (committed->empty() || (!is_output && *committed != ids && name.min_write_id < next))
+      return Add(write, RepairStep::Action::kSetAside, "you say that it was not committed");
+    if (!is_output) plan_.aborted = plan_.aborted.With(ids.Without(*committed));
+    Add(write, RepairStep::Action::kAdopt, "you say that it was committed", *committed);
+  }
+
+  void PlanAborted(const v1::ForeignWrite& write) {
+    const acid::AcidDirName name = NameOf(write);
+    IdSet ids;
+    ids.AddRange(name.min_write_id, name.max_write_id);
+    if (!name.visibility.is_none() || ids.Count() > 1 || foreign_.Contains(name.max_write_id))
+      return Add(write,
+                 RepairStep::Action::kSetAside,
+                 "this store has aborted it, and its id may now count as committed");
+    const std::optional<IdSet> committed = options_.CommittedOf(ids, /*must_be_named=*/true);
+    if (!committed)
+      return Add(write, RepairStep::Action::kAsk, "it " + write.reason(), ids, FormatRanges(ids));
+    if (!committed->empty())
+      Add(write, RepairStep::Action::kAdopt, "you say that it was committed", ids);
+  }
+
+  void Add(const v1::ForeignWrite& write,
+           RepairStep::Action action,
+           std::string reason,
+           IdSet ids = {},
+           std::string named_as = "") {
+    plan_.steps.push_back({.action = action,
+                           .partition = write.partition(),
+                           .path = write.name(),
+                           .reason = std::move(reason),
+                           .write_ids = std::move(ids),
+                           .named_as = std::move(named_as),
+                           .is_outside = true});
+  }
+
+  fs::FileSystem& fs_;
+  const RepairOptions& options_;
+  RepairPlan& plan_;
+  IdSet foreign_;
+  IdSet unfinished_;
+};
+
+}  // namespace
+
+void PlanForeignWrites(fs::FileSystem& fs,
+                       const v1::ListForeignWritesResponse& found,
+                       const RepairOptions& options,
+                       RepairPlan& plan) {
+  ForeignPlanner(fs, options, plan).Run(found);
+}
+
+}  // namespace skep::client

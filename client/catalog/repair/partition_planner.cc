@@ -1,0 +1,378 @@
+#include "client/catalog/repair/partition_planner.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "client/catalog/repair/planned_partition.h"
+#include "client/table/table_partitions.h"
+#include "storage/acid/obsolete.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/checks/reader_check.h"
+#include "storage/compact/checks/skipped_files.h"
+#include "storage/compact/input_check.h"
+#include "storage/compact/replacement.h"
+#include "storage/fs/location.h"
+#include "storage/model/errors.h"
+#include "storage/model/ownership.h"
+#include "storage/model/rebalance_mark.h"
+#include "storage/table/record/file_verifier.h"
+#include "storage/table/record/input_fingerprint.h"
+#include "storage/table/record/manifest.h"
+#include "storage/table/record/recorded_files.h"
+#include "storage/table/scan_options.h"
+#include "storage/table/source_errors.h"
+
+namespace skep::client {
+namespace {
+
+// Changes the planned partition until its files and its record agree and the checks
+// of readers and of the cleaner pass. Each check adds steps for what it finds, and then all run
+// again.
+class PartitionRepair {
+ public:
+  PartitionRepair(fs::FileSystem& fs,
+                  const RepairedPartition& partition,
+                  const RepairOptions& options)
+      : fs_(fs),
+        partition_(partition),
+        table_(partition.table),
+        options_(options),
+        after_(fs, partition),
+        copies_(fs, partition, options) {}
+
+  absl::Status Run(RepairPlan& plan) {
+    for (int64_t before = -1; before != after_.changes();) {
+      before = after_.changes();
+      for (const auto check : {&PartitionRepair::CompareNames,
+                               &PartitionRepair::CompareContents,
+                               &PartitionRepair::FindStrangers,
+                               &PartitionRepair::FindHidden,
+                               &PartitionRepair::AskReader,
+                               &PartitionRepair::FindStrays}) {
+        const absl::Status status = (this->*check)();
+        SKEP_RETURN_IF_ERROR(table::IsDamage(status) ? RemoveRefused(status) : status);
+        if (after_.changes() != before) break;
+      }
+    }
+    if (after_.steps().empty() && partition_.record.damaged.empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto differences, after_.ProblemsWith(partition_.record));
+    if (!differences.empty() && !Ownership(table_).may_write()) {
+      return MakeError(
+          ErrorReason::kOperationNotAllowed,
+          fmt::format("{} is a replica, and there is no good copy of {} here; give the "
+                      "directory of its source as --from",
+                      table_.name.ToString(),
+                      Printable(after_.PathOf(differences.front().path))),
+          {{"table", table_.name.ToString()}, {"operation", "repair"}});
+    }
+    plan.partitions[record_.partition] = Transformed(differences, &table::FileProblem::path);
+    std::ranges::copy(after_.steps(), std::back_inserter(plan.steps));
+    return absl::OkStatus();
+  }
+
+ private:
+  // -- the checks
+
+  absl::Status CompareNames() {
+    SKEP_ASSIGN_OR_RETURN(const auto problems, after_.ProblemsWith(record_));
+    const int64_t before = after_.changes();
+    for (const table::FileProblem& problem : problems) {
+      if (problem.kind != table::FileProblem::Kind::kUnexpected) {
+        SKEP_RETURN_IF_ERROR(Recover(problem));
+      } else if (problems.front().kind == problem.kind) {  // or else an undo may explain it
+        Decide(problem.path, WhyNotAdopted(problem), "no commit has written it");
+      }
+    }
+    if (problems.empty() && absl::IsNotFound(planned_.Stat(dir_).status()))
+      after_.Create("", "it is missing, and had no rows");
+    if (problems.empty() || after_.changes() != before) return absl::OkStatus();
+    return CannotRepair(problems.front().path);
+  }
+
+  absl::Status CompareContents() {
+    SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, table::ListDirectory(planned_, dir_));
+    SKEP_ASSIGN_OR_RETURN(
+        selection_, acid::SelectDirectories(listing, partition_.write_ids, partition_.visibility));
+    SKEP_ASSIGN_OR_RETURN(const FileSizes live,
+                          table::ListDataFiles(planned_, dir_, selection_, table_.kind));
+    for (const auto& [path, size] : live) {
+      if (path.ends_with('/') || !record_.files.contains(path) || after_.IsPutBack(path)) continue;
+      SKEP_ASSIGN_OR_RETURN(const std::string place, copies_.Find(record_, path));
+      if (place != dir_) SKEP_RETURN_IF_ERROR(Recover({table::FileProblem::Kind::kChanged, path}));
+    }
+    return absl::OkStatus();
+  }
+
+  // What keeps a base or delta from being compacted and cleaned.
+  absl::Status FindStrangers() {
+    for (const auto& [name, verdict, because] : selection_.judged) {
+      if (verdict == acid::Verdict::kInvisible || !acid::IsAcidDirName(name)) continue;
+      const absl::Status status =
+          compact::CheckTreeNames(planned_, after_.PathOf(name), table_.kind);
+      if (table::IsDamage(status)) return status;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FindHidden() {
+    SKEP_ASSIGN_OR_RETURN(
+        const auto hidden,
+        compact::FindUnmerged(planned_, dir_, partition_.write_ids, partition_.visibility));
+    for (const compact::Unmerged& one : hidden) {
+      const int64_t undone = undone_;
+      SKEP_RETURN_IF_ERROR(Uncover(one.name, table::UnreadableFile(dir_, one.problem).path));
+      if (undone_ != undone) break;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AskReader() {
+    SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(table_));
+    options.record = record_;
+    return compact::OpenAsReader(
+               planned_, dir_, partition_.write_ids, partition_.visibility, options)
+        .status();
+  }
+
+  absl::Status FindStrays() {
+    if (!options_.strays && !partition_.is_dropped) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(
+        const auto strays,
+        compact::FindSkippedFiles(
+            planned_, dir_, selection_, partition_.write_ids, partition_.visibility, table_.kind));
+    for (const table::UnreadFile& file : strays) {
+      const std::string path = table::PathBelow(dir_, file.path);
+      const bool awaits_cleaner =
+          acid::IsAcidDirName(path) || (partition_.is_dropped && record_.files.contains(path));
+      if (!awaits_cleaner && std::ranges::count(kForeignLogs, path) == 0)
+        after_.SetAside(path, "it " + file.reason);
+    }
+    return absl::OkStatus();
+  }
+
+  // -- the decisions
+
+  // For a recorded file or directory that is missing or damaged.
+  absl::Status Recover(const table::FileProblem& problem) {
+    const std::optional<acid::AcidDirName> dir = DirectoryAbove(problem.path);
+    const bool is_missing = problem.kind == table::FileProblem::Kind::kMissing;
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> lost, WithoutCopy(record_, problem.path));
+    if (dir && !lost.empty()) {
+      // If some of the output is left, a part of the inputs is no better.
+      SKEP_ASSIGN_OR_RETURN(const bool was_undone,
+                            TryUndo(*dir, /*in_part=*/!HasCopyOfAny(*dir), "it is damaged"));
+      if (was_undone) return absl::OkStatus();
+    }
+    const FileSizes files = table::FilesUnder(record_.files, problem.path);
+    for (const auto& [path, size] : files) {
+      if (path.ends_with('/') || after_.IsPutBack(path)) continue;
+      SKEP_ASSIGN_OR_RETURN(const std::string place, copies_.Find(record_, path));
+      if (place.empty()) {
+        after_.SetAside(path, "it is damaged");
+        // Only the check that misses it knows what its loss does to deletes.
+        if (is_missing) after_.Lose(path);
+      } else if (place != dir_) {
+        after_.PutBack(path, place);
+      }
+    }
+    if (is_missing && !lost.empty() && problem.may_misdirect_deletes &&
+        problem.path != (dir ? dir->name : ""))
+      after_.LoseDeletesAfter(0, "they could hit other rows");
+    if (dir && dir->name == problem.path && !files.empty()) KeepDirectory(*dir);
+    return absl::OkStatus();
+  }
+
+  // For a directory that has lost all its files, or never had any.
+  void KeepDirectory(const acid::AcidDirName& dir) {
+    if (after_.Has(dir.name)) return;
+    const bool is_overwrite = dir.kind == acid::DirKind::kBase && after_.FingerprintOf(dir) == 0;
+    if (is_overwrite) {
+      after_.Expect({.files = {{dir.name + "/", 0}}});
+      return after_.Create(dir.name, "the rows that it replaced must not return");
+    }
+    if (after_.FingerprintOf(dir) >= table::kRebalanceFingerprint)
+      after_.LoseDeletesAfter(dir.max_write_id, "they name the rows of a rebalance");
+    after_.Forget(dir.name);
+  }
+
+  // Takes a compaction's output out of the record, and its inputs into it. Those that are not in
+  // place are then missing, and are put back like any other file.
+  absl::StatusOr<bool> TryUndo(const acid::AcidDirName& output,
+                               bool in_part,
+                               const std::string& why) {
+    SKEP_ASSIGN_OR_RETURN(const std::optional<FileRecord> inputs, InputsToUndo(output, in_part));
+    if (!inputs) return false;
+    if (after_.FingerprintOf(output) >= table::kRebalanceFingerprint)
+      after_.LoseDeletesAfter(output.max_write_id, "they name the rows of a rebalance");
+    for (const acid::AcidDir& dir : after_.RecordedDirectories()) {
+      if (!table::AreOfOneCompaction(dir.name, output)) continue;
+      after_.SetAside(dir.name.name, "its compaction is undone, because " + why);
+      after_.Forget(dir.name.name);
+    }
+    after_.Expect(*inputs);
+    ++undone_;
+    return true;
+  }
+
+  absl::StatusOr<std::optional<FileRecord>> InputsToUndo(const acid::AcidDirName& output,
+                                                         bool in_part) {
+    if (after_.FingerprintOf(output) == 0 || !Ownership(table_).may_write()) return std::nullopt;
+    FileRecord inputs = copies_.InputsOf(output, after_.FingerprintOf(output));
+    SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> lost, WithoutCopy(inputs, ""));
+    const auto count = std::ranges::count_if(
+        inputs.files, [](const auto& one) { return !one.first.ends_with('/'); });
+    if (std::ssize(lost) == count || (!lost.empty() && !in_part)) return std::nullopt;
+    return inputs;
+  }
+
+  // For a directory that readers skip, although the output that covers it has not read `file`.
+  absl::Status Uncover(const std::string& name, const std::string& file) {
+    const acid::AcidDirName dir = DirectoryAbove(name).value();
+    std::optional<acid::AcidDirName> output;
+    for (const acid::Judged& judged : selection_.judged) {
+      const auto other = DirectoryAbove(judged.name);
+      if (judged.verdict == acid::Verdict::kChosen && other && !other->statement &&
+          acid::Covers(*other, dir))
+        output = other;
+    }
+    if (!output) return CannotRepair(file);
+    const auto read = table::ReadManifest(planned_, after_.PathOf(output->name))
+                          .value_or(std::nullopt)
+                          .value_or(FileSizes());
+    const std::string why = output->name + " covers it, and has not read it";
+    const bool is_committed = !read.contains(file) && IsCommitted(file);
+    if (!is_committed && (!table::FilesUnder(read, name).empty() ||
+                          !table::FilesUnder(record_.files, name).empty())) {
+      after_.SetAside(file, why);
+      return absl::OkStatus();
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto inputs, InputsToUndo(*output, /*in_part=*/false));
+    if (is_committed && !inputs) {
+      after_.SetAside(name, why);
+      after_.Lose(name);
+    } else if (is_committed ||
+               Decide(name, inputs ? "" : "the inputs of that compaction are gone", why)) {
+      return TryUndo(*output, /*in_part=*/false, "it has missed " + name).status();
+    }
+    return absl::OkStatus();
+  }
+
+  // Empty if the unexpected path may be a write that another system has committed.
+  std::string WhyNotAdopted(const table::FileProblem& problem) const {
+    const std::optional<acid::AcidDirName> dir = DirectoryAbove(problem.path);
+    if (!Ownership(table_).may_write()) return "the table is a replica";
+    if (dir && dir->name != problem.path) return "its directory is another write's";
+    if (!problem.hides.empty()) return "it would hide " + problem.hides;
+    const auto has_its_id = [&](const acid::AcidDir& other) {
+      return !adopted_.contains(other.name.name) && other.name.max_write_id == dir->max_write_id;
+    };
+    if (dir && std::ranges::any_of(after_.RecordedDirectories(), has_its_id))
+      return "another directory has its write id";
+    const bool has_own_ids = dir && !table_.properties.contains(kRebalancedProperty);
+    return problem.may_misdirect_deletes && !has_own_ids ? "deletes could hit other rows with it"
+                                                         : "";
+  }
+
+  // Adopts the path, sets it aside, or asks. Returns whether it is adopted.
+  bool Decide(const std::string& path, const std::string& obstacle, const std::string& why) {
+    const IdSet ids = WriteIdsIn(path);
+    const std::optional<IdSet> committed = obstacle.empty() ? options_.CommittedOf(ids) : IdSet();
+    if (committed == ids) {
+      const auto dir = DirectoryAbove(path);
+      after_.Expect(
+          {.files =
+               dir ? table::ListDataFiles(planned_, dir_, *dir, table_.kind).value_or(FileSizes())
+                   : FileSizes{
+                         {path, fs_.Stat(after_.PathOf(path)).value_or(fs::FileInfo()).size}}});
+      if (!adopted_.insert(path).second) return true;
+      after_.Add({.action = RepairStep::Action::kAdopt,
+                  .path = path,
+                  .reason = "you say that it was committed",
+                  .write_ids = ids});
+    } else if (committed) {
+      after_.SetAside(path, obstacle.empty() ? why : why + ", and " + obstacle);
+    } else {
+      planned_.Remove(after_.PathOf(path));
+      after_.Add(
+          {.action = RepairStep::Action::kAsk, .path = path, .reason = why, .write_ids = ids});
+    }
+    return committed == ids;
+  }
+
+  // For what a reader or the cleaner refuses although the record has no quarrel with it.
+  absl::Status RemoveRefused(const absl::Status& refusal) {
+    const std::string path = table::UnreadableFile(dir_, refusal).path;
+    if (path.empty() || !after_.Has(path)) return refusal;
+    const bool holds_rows = IsCommitted(path);
+    after_.SetAside(path, "Skep refuses it: " + MessageOf(refusal));
+    // The loss of a recorded file shows when the checks run again.
+    if (holds_rows && table::FilesUnder(record_.files, path).empty()) after_.Lose(path);
+    return absl::OkStatus();
+  }
+
+  // -- what is known
+
+  // Whether the path is, or may be, data that a commit has written.
+  bool IsCommitted(const std::string& path) const {
+    const bool is_data = acid::IsAcidDirName(path) || acid::IsDataFileName(fs::BaseName(path));
+    return !table::FilesUnder(record_.files, path).empty() ||
+           (is_data && !WriteIdsIn(path).Intersect(record_.unrecorded).empty());
+  }
+
+  // The files at or below `path`, or with an empty one all, of which there is no intact copy.
+  absl::StatusOr<std::vector<std::string>> WithoutCopy(const FileRecord& record,
+                                                       const std::string& path) {
+    std::vector<std::string> lost;
+    for (const auto& [file, size] :
+         path.empty() ? record.files : table::FilesUnder(record.files, path)) {
+      if (file.ends_with('/')) continue;
+      SKEP_ASSIGN_OR_RETURN(const std::string place, copies_.Find(record, file));
+      if (place.empty()) lost.push_back(file);
+    }
+    return lost;
+  }
+
+  bool HasCopyOfAny(const acid::AcidDirName& output) {
+    return std::ranges::any_of(record_.files, [&](const auto& file) {
+      const auto dir = DirectoryAbove(file.first);
+      return dir && table::AreOfOneCompaction(*dir, output) && !file.first.ends_with('/') &&
+             !copies_.Find(record_, file.first).value_or("").empty();
+    });
+  }
+
+  absl::Status CannotRepair(const std::string& path) const {
+    return MakeError(ErrorReason::kInternal,
+                     "no step of a repair helps with " + Printable(after_.PathOf(path)),
+                     {{"path", after_.PathOf(path)}});
+  }
+
+  fs::FileSystem& fs_;
+  const RepairedPartition& partition_;
+  const TableRow& table_;
+  const RepairOptions& options_;
+  PlannedPartition after_;
+  const std::string& dir_ = after_.dir();
+  PlannedFileSystem& planned_ = after_.files();
+  const FileRecord& record_ = after_.record();
+  GoodCopies copies_;
+  acid::Selection selection_;  // of the last CompareContents
+  std::set<std::string> adopted_;
+  int64_t undone_ = 0;
+};
+
+}  // namespace
+
+absl::Status PlanPartition(fs::FileSystem& fs,
+                           const RepairedPartition& partition,
+                           const RepairOptions& options,
+                           RepairPlan& plan) {
+  return PartitionRepair(fs, partition, options).Run(plan);
+}
+
+}  // namespace skep::client

@@ -1,0 +1,279 @@
+#include "client/catalog/repair/repair.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "client/catalog/repair/foreign_planner.h"
+#include "client/catalog/repair/partition_planner.h"
+#include "client/session/session_impl.h"
+#include "client/session/table_wire.h"
+#include "client/session/transaction_core.h"
+#include "client/table/table_partitions.h"
+#include "proto/wire/base_wire.h"
+#include "proto/wire/file_wire.h"
+#include "proto/wire/table_wire.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/compact/trash/set_aside.h"
+#include "storage/fs/location.h"
+#include "storage/fs/root_markers.h"
+#include "storage/model/errors.h"
+#include "storage/model/ownership.h"
+#include "storage/model/partition_value.h"
+#include "storage/model/remedy.h"
+#include "storage/table/inspect/unread_files.h"
+#include "storage/table/partition_walk.h"
+#include "storage/table/record/file_verifier.h"
+
+namespace skep::client {
+namespace {
+
+template <class Request>
+Request RequestAbout(const TableName& name) {
+  Request request;
+  wire::ToProto(name, request.mutable_table());
+  return request;
+}
+
+absl::StatusOr<TableInfo> FetchRepairable(Session& session,
+                                          fs::FileSystem& fs,
+                                          const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(const auto found, session.impl().Call(RequestForTable(name)));
+  SKEP_ASSIGN_OR_RETURN(TableInfo table, TableInfoFromProto(found.table()));
+  if (!Ownership(table).may_clean()) {
+    return MakeError(ErrorReason::kOperationNotAllowed,
+                     name.ToString() +
+                         " cannot be repaired: Skep keeps a record of files only for the "
+                         "transactional tables that it owns",
+                     {{"table", name.ToString()}, {"operation", "repair"}});
+  }
+  SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs, table.root_marker));
+  return table;
+}
+
+class TablePlanner {
+ public:
+  TablePlanner(Session& session,
+               fs::FileSystem& fs,
+               const RepairOptions& options,
+               const TableRow& table)
+      : session_(session), fs_(fs), options_(options), plan_{table} {}
+
+  absl::StatusOr<RepairPlan> Run() {
+    if (absl::IsNotFound(fs_.Stat(table().location).status())) {
+      plan_.steps.push_back(
+          {.action = RepairStep::Action::kCreate, .reason = "the table's directory is missing"});
+      plan_.is_first_stage = true;
+      return plan_;
+    }
+    absl::Status status = options_.partition.empty() ? PlanFirstStage() : absl::OkStatus();
+    if (status.ok() && plan_.steps.empty()) status = PlanPartitions();
+    if (ReasonOf(status) != ErrorReason::kTableAheadOfStore) {
+      SKEP_RETURN_IF_ERROR(status);
+      return plan_;
+    }
+    // Without steps, its foreign directories have gone since its last check.
+    plan_ = {.table = table(), .is_first_stage = true};
+    SKEP_RETURN_IF_ERROR(PlanFirstStage());
+    return plan_;
+  }
+
+ private:
+  const TableRow& table() const { return plan_.table; }
+
+  absl::Status PlanFirstStage() {
+    SKEP_ASSIGN_OR_RETURN(
+        const auto found,
+        session_.impl().Call(RequestAbout<v1::ListForeignWritesRequest>(table().name)));
+    PlanForeignWrites(fs_, found, options_, plan_);
+    plan_.is_first_stage |= !plan_.steps.empty();
+    return absl::OkStatus();
+  }
+
+  absl::Status PlanPartitions() {
+    SKEP_ASSIGN_OR_RETURN(const auto txn, session_.Begin({.mode = TransactionMode::kReadOnly}));
+    SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot write_ids,
+                          txn->core()->GetValidWriteIds(table().name));
+    SKEP_ASSIGN_OR_RETURN(TxnSnapshot txns, txn->core()->GetTxnSnapshot());
+    const acid::Visibility visibility{
+        std::move(txns), table().adopted_txn_bound, table().adopted_aborted_txns};
+    // They may belong to that transaction.
+    if (options_.strays && !write_ids.ids.open.empty()) {
+      return WithRemedy(
+          MakeError(ErrorReason::kOperationNotAllowed,
+                    "stray files stay while a transaction writes to " + table().name.ToString(),
+                    {{"table", table().name.ToString()}, {"operation", "repair"}}),
+          "skepctl show transactions");
+    }
+    SKEP_ASSIGN_OR_RETURN(std::vector<std::string> names,
+                          txn->core()->ListPartitions(table().name));
+    SKEP_RETURN_IF_ERROR(ChoosePartitions(names));
+    for (size_t i = 0; i < names.size(); ++i) {
+      if (options_.on_progress) options_.on_progress(i, names.size());
+      RepairedPartition partition{table(), write_ids, visibility};
+      SKEP_ASSIGN_OR_RETURN(partition.record, FetchRecord(names[i], /*with_cleaned=*/false));
+      SKEP_ASSIGN_OR_RETURN(partition.with_cleaned, FetchRecord(names[i], /*with_cleaned=*/true));
+      partition.is_dropped = dropped_.contains(names[i]);
+      SKEP_RETURN_IF_ERROR(PlanPartition(fs_, partition, options_, plan_));
+    }
+    return txn->Commit();
+  }
+
+  absl::Status ChoosePartitions(std::vector<std::string>& names) {
+    const std::vector<Column>& keys = table().schema.partition_columns;
+    if (keys.empty()) names = {""};
+    if (options_.partition.empty()) return keys.empty() ? absl::OkStatus() : LookBeside(names);
+    const std::string wanted = "/" + NormalizePartitionName(options_.partition, keys);
+    std::erase_if(names, [&](const std::string& name) {
+      return !fs::IsInside(wanted, "/" + NormalizePartitionName(name, keys));
+    });
+    if (!names.empty()) return absl::OkStatus();
+    return WithRemedy(
+        MakeError(ErrorReason::kNoSuchPartition,
+                  table().name.ToString() + " has no partition " + Printable(options_.partition),
+                  {{"table", table().name.ToString()}, {"partition", options_.partition}}),
+        RepairCommand(table().name));
+  }
+
+  // Adds the dropped partitions that are still there, and sets aside what lies between partitions.
+  absl::Status LookBeside(std::vector<std::string>& names) {
+    const std::set<std::string> known(names.begin(), names.end());
+    const auto visit = [&](const table::WalkedDirectory& dir) {
+      const auto is_marker = [&](const fs::DirEntry& entry) {
+        return table::IsDropMarker(fs_, dir.path, entry);
+      };
+      if (dir.entries.ok() && !known.contains(dir.partition) &&
+          std::ranges::any_of(*dir.entries, is_marker))
+        dropped_.insert(dir.partition);
+      return absl::OkStatus();
+    };
+    SKEP_RETURN_IF_ERROR(table::WalkPartitions(
+        fs_, table().location, table().schema.partition_columns.size(), visit));
+    names.insert(names.end(), dropped_.begin(), dropped_.end());
+    if (!options_.strays) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const auto outside,
+                          table::FindFilesOutsidePartitions(fs_, table().location, names));
+    for (const table::UnreadFile& file : outside) {
+      const std::string path = table::PathBelow(table().location, file.path);
+      // A base or delta there is that of a write which has begun meanwhile, or was aborted.
+      if (std::ranges::count(kForeignLogs, path) == 0 &&
+          !table::HasAcidDirectory(fs_, file.path).value_or(false))
+        plan_.steps.push_back({.path = path, .reason = "it " + file.reason});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<FileRecord> FetchRecord(const std::string& partition, bool with_cleaned) {
+    v1::GetFilesRequest request;
+    request.set_table_id(table().id.value());
+    request.add_partitions(partition);
+    request.set_with_cleaned(with_cleaned);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, session_.impl().Call(std::move(request)));
+    return wire::FromProto(reply.records(0));
+  }
+
+  Session& session_;
+  fs::FileSystem& fs_;
+  const RepairOptions& options_;
+  RepairPlan plan_;
+  std::set<std::string> dropped_;
+};
+
+// The file appears whole or not at all.
+absl::Status PutFileBack(fs::FileSystem& fs, const std::string& dir, const RepairStep& step) {
+  const std::string target = fs::JoinPath(dir, step.path);
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
+  if (fs::IsObjectStore(dir))
+    return fs::CopyAndVerify(fs, step.source, target, step.contents).status();
+  const std::string copy = fs::JoinPath(fs::JoinPath(dir, acid::kTrashDir), "incoming");
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(copy)));
+  SKEP_RETURN_IF_ERROR(fs.RemoveFile(copy));
+  SKEP_RETURN_IF_ERROR(fs::CopyAndVerify(fs, step.source, copy, step.contents).status());
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(copy, target));
+  return fs.SyncDirectory(fs::ParentPath(target));
+}
+
+absl::Status CreateWithoutRows(fs::FileSystem& fs,
+                               const std::string& dir,
+                               const std::string& base) {
+  if (base.empty()) return fs.CreateDirectories(dir);
+  const std::string path = fs::JoinPath(dir, base);
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(path));
+  return fs::WriteSmallFile(fs, fs::JoinPath(path, acid::kEmptyBaseFile), "");
+}
+
+absl::Status TellServer(Session& session, const RepairPlan& plan) {
+  const TableName& name = plan.table.name;
+  if (plan.is_first_stage) {
+    auto request = RequestAbout<v1::AdoptForeignWritesRequest>(name);
+    for (const RepairStep& step : plan.steps) {
+      if (step.action != RepairStep::Action::kAdopt) continue;
+      v1::ForeignWrite& write = *request.add_writes();
+      write.set_partition(step.partition);
+      write.set_name(step.path);
+    }
+    wire::AddRanges(plan.aborted.intervals(), request.mutable_aborted());
+    return session.impl().Call(std::move(request)).status();
+  }
+  for (const auto& [partition, differences] : plan.partitions) {
+    if (!differences.empty()) {
+      auto request = RequestAbout<v1::AcceptFilesRequest>(name);
+      request.set_partition(partition);
+      request.mutable_planned()->Add(differences.begin(), differences.end());
+      SKEP_RETURN_IF_ERROR(session.impl().Call(std::move(request)).status());
+    }
+    auto request = RequestAbout<v1::CheckFilesRequest>(name);
+    request.add_partitions(partition);
+    request.set_as_reader(true);
+    SKEP_ASSIGN_OR_RETURN(const auto left, session.impl().Call(std::move(request)));
+    if (left.problems().empty()) continue;
+    return MakeError(
+        ErrorReason::kMalformedDirectory,
+        "the table has changed during the repair: " + left.problems(0).message(),
+        {{"path", left.problems(0).path()}, {kRemedyKey, RepairCommand(name, partition)}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<RepairPlan> PlanRepair(Session& session,
+                                      fs::FileSystem& fs,
+                                      const TableName& name,
+                                      const RepairOptions& options) {
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, FetchRepairable(session, fs, name));
+  for (const std::string& copy : options.from)
+    SKEP_RETURN_IF_ERROR(Annotate(fs.List(copy).status(), "--from"));
+  return TablePlanner(session, fs, options, table).Run();
+}
+
+absl::StatusOr<std::set<std::string>> CarryOut(Session& session,
+                                               fs::FileSystem& fs,
+                                               const RepairPlan& plan,
+                                               Timestamp now) {
+  const std::string& location = plan.table.location;
+  SKEP_ASSIGN_OR_RETURN(const TableInfo current, FetchRepairable(session, fs, plan.table.name));
+  if (current.id != plan.table.id || current.location != location) {
+    return WithRemedy(MakeError(ErrorReason::kWriteConflict,
+                                "the table has been replaced or moved since the plan was made"),
+                      RepairCommand(plan.table.name));
+  }
+  std::set<std::string> set_aside;
+  for (const RepairStep& step : plan.steps) {
+    const std::string dir = PartitionDirectory(location, step.partition);
+    if (step.action == RepairStep::Action::kPutBack)
+      SKEP_RETURN_IF_ERROR(PutFileBack(fs, dir, step));
+    if (step.action == RepairStep::Action::kCreate)
+      SKEP_RETURN_IF_ERROR(CreateWithoutRows(fs, dir, step.path));
+    if (step.action != RepairStep::Action::kSetAside) continue;
+    const std::string& top = step.is_outside ? location : dir;
+    SKEP_RETURN_IF_ERROR(
+        compact::SetAside(fs, top, table::PathBelow(top, fs::JoinPath(dir, step.path)), now));
+    set_aside.insert(compact::SetAsidePath(top, now));
+  }
+  SKEP_RETURN_IF_ERROR(TellServer(session, plan));
+  return set_aside;
+}
+
+}  // namespace skep::client

@@ -1,0 +1,263 @@
+// `repair`: shows the plan that makes a table readable again, asks, and carries it out.
+
+#include "client/catalog/repair/repair.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
+#include "client/cli/commands.h"
+#include "client/cli/files/file_auditor.h"
+#include "client/cli/output/confirm.h"
+#include "client/cli/output/exit_codes.h"
+#include "client/cli/output/print.h"
+#include "client/cli/output/progress_line.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/model/remedy.h"
+#include "storage/model/stream_positions.h"
+
+namespace skep::cli {
+namespace {
+
+using client::RepairPlan;
+using client::RepairStep;
+using RepairAction = RepairStep::Action;
+
+std::string_view NameOfAction(RepairAction action) {
+  constexpr std::string_view kNames[] = {
+      "put back", "create", "set aside", "adopt", "lose", "decide"};
+  return kNames[static_cast<int>(action)];
+}
+
+bool HasStep(const RepairPlan& plan, RepairAction action) {
+  return std::ranges::count(plan.steps, action, &RepairStep::action) > 0;
+}
+
+absl::StatusOr<client::NamedWrites> ParseWrites(const std::string& text, const std::string& flag) {
+  client::NamedWrites writes;
+  for (const std::string_view part : SplitText(text, ',')) {
+    const bool is_compaction = part.starts_with('v');
+    IdSet& ids = is_compaction ? writes.compactions : writes.write_ids;
+    if (const std::optional<IdSet> more = ParseRanges(part.substr(is_compaction ? 1 : 0))) {
+      ids = ids.With(*more);
+    } else if (part == "all") {
+      writes.all = true;
+    } else if (!text.empty()) {
+      return UsageError(
+          fmt::format(
+              "--{} takes `all` or write ids such as 5,7-9, not '{}'", flag, Printable(part)),
+          {{"field", flag}});
+    }
+  }
+  return writes;
+}
+
+std::string WithAnswer(const std::string& given, const std::string& more) {
+  return given.empty() ? more : given + "," + more;
+}
+
+class RepairCommandRun {
+ public:
+  RepairCommandRun(Run& run, Repair given, Resource target)
+      : run_(run), given_(std::move(given)), target_(std::move(target)) {}
+
+  absl::StatusOr<int> Execute() {
+    // A plan that brings the table back into service is followed by one for its files.
+    constexpr int kMostPlans = 4;
+    for (int plans = 1; plans <= kMostPlans; ++plans) {
+      SKEP_ASSIGN_OR_RETURN(RepairPlan plan, MakePlan());
+      if (HasStep(plan, RepairAction::kAsk) && MayAsk()) {
+        SKEP_RETURN_IF_ERROR(AskForOutcomes(plan));
+        SKEP_ASSIGN_OR_RETURN(plan, MakePlan());
+      }
+      Show(plan);
+      SKEP_RETURN_IF_ERROR(Advise(plan));
+      if (!commands_.empty() || (run_.global().dry_run && !plan.steps.empty()))
+        return Report(/*is_done=*/false);
+      if (!plan.steps.empty()) {
+        SKEP_ASSIGN_OR_RETURN(const Answer answer, Confirm(run_, "Carry out this plan?"));
+        if (answer == Answer::kNo) return Declined(run_, plans == 1 ? "changed" : "changed by it");
+      }
+      SKEP_ASSIGN_OR_RETURN(auto places,
+                            client::CarryOut(*session_, run_.io().fs, plan, run_.io().clock.Now()));
+      set_aside_.merge(places);
+      if (!plan.is_first_stage) return Report(/*is_done=*/true);
+    }
+    return MakeError(ErrorReason::kTableAheadOfStore,
+                     target_.name().ToString() +
+                         " keeps getting unknown writes; stop the system that makes them",
+                     {{"table", target_.name().ToString()}});
+  }
+
+ private:
+  bool MayAsk() const {
+    const GlobalOptions& global = run_.global();
+    return run_.io().in_is_terminal && !global.no_input && !global.yes && !global.dry_run;
+  }
+
+  absl::StatusOr<RepairPlan> MakePlan() {
+    client::RepairOptions options{.partition = target_.partition, .strays = given_.strays};
+    for (const std::string& path : given_.from) options.from.push_back(run_.AbsolutePath(path));
+    SKEP_ASSIGN_OR_RETURN(options.committed, ParseWrites(given_.committed, "committed"));
+    SKEP_ASSIGN_OR_RETURN(options.aborted, ParseWrites(given_.aborted, "aborted"));
+    const auto& [all, write_ids, compactions] = options.committed;
+    if ((all && options.aborted.all) || !write_ids.Intersect(options.aborted.write_ids).empty() ||
+        !compactions.Intersect(options.aborted.compactions).empty())
+      return UsageError("--committed and --aborted name the same writes; choose one",
+                        {{"field", "aborted"}});
+    ProgressLine progress(run_);
+    options.on_progress = [&](size_t done, size_t partitions) {
+      progress.Show(fmt::format("reading the files of partition {} of {}", done + 1, partitions));
+    };
+    SKEP_ASSIGN_OR_RETURN(session_, patient_->session());
+    return client::PlanRepair(*session_, run_.io().fs, target_.name(), options);
+  }
+
+  static std::string PathOf(const RepairStep& step) {
+    const std::string path = step.partition.empty() || step.path.empty()
+                                 ? step.partition + step.path
+                                 : step.partition + "/" + step.path;
+    return Printable(path.empty() ? "." : path);
+  }
+
+  static std::string LineOf(const RepairStep& step) {
+    return fmt::format("  {:<9}  {}{}{}\n",
+                       NameOfAction(step.action),
+                       PathOf(step),
+                       step.source.empty() ? ": " : " from ",
+                       Printable(step.source + step.reason));
+  }
+
+  // By how the answer names them.
+  static std::map<std::string, std::vector<RepairStep>> QuestionsOf(const RepairPlan& plan) {
+    std::map<std::string, std::vector<RepairStep>> questions;
+    for (const RepairStep& step : plan.steps) {
+      if (step.action == RepairAction::kAsk)
+        questions[step.named_as.empty() ? "all" : step.named_as].push_back(step);
+    }
+    return questions;
+  }
+
+  absl::Status AskForOutcomes(const RepairPlan& plan) {
+    for (const auto& [name, steps] : QuestionsOf(plan)) {
+      for (const RepairStep& step : steps) run_.io().err << LineOf(step);
+      SKEP_ASSIGN_OR_RETURN(const Answer answer,
+                            Confirm(run_,
+                                    "Were these committed? With yes they become part of the table, "
+                                    "and with no they are set aside."));
+      std::string& answers = answer == Answer::kYes ? given_.committed : given_.aborted;
+      answers = WithAnswer(answers, name);
+    }
+    return absl::OkStatus();
+  }
+
+  void Show(const RepairPlan& plan) {
+    if (plan.steps.empty()) return;
+    std::string text =
+        fmt::format("Plan for {}, in {}:\n", target_.ToString(), Printable(plan.table.location));
+    for (const RepairStep& step : plan.steps) {
+      text += LineOf(step);
+      steps_.push_back({{"action", NameOfAction(step.action)},
+                        {"partition", Printable(step.partition)},
+                        {"path", Printable(step.path)},
+                        {"source", Printable(step.source)},
+                        {"reason", Printable(step.reason)},
+                        {"writeIds", FormatRanges(step.write_ids)}});
+    }
+    if (plan.is_first_stage)
+      text += "Then its files are checked, which may lead to another plan.\n";
+    if (run_.global().output != Output::kJson) {
+      run_.io().out << text << std::flush;
+    } else if (MayAsk()) {
+      run_.io().err << text;
+    }
+    const auto is_position = [](const auto& one) {
+      return one.first.starts_with(kStreamPositionPrefix);
+    };
+    if (HasStep(plan, RepairAction::kAdopt) &&
+        std::ranges::any_of(plan.table.properties, is_position))
+      run_.Warn(
+          "the positions of streams stay as they are, so a stream that made any of these writes "
+          "will repeat their rows");
+  }
+
+  std::string CommandLine(const Repair& options) const {
+    std::string line = RepairCommand(target_.name(), target_.partition);
+    for (const std::string& path : options.from) line += " --from " + ShellWord(path);
+    if (!options.committed.empty()) line += " --committed " + options.committed;
+    if (!options.aborted.empty()) line += " --aborted " + options.aborted;
+    return line + (options.strays ? " --strays" : "") +
+           (options.accept_loss ? " --accept-loss" : "");
+  }
+
+  // Says how to go on, if the plan cannot be carried out as it is.
+  absl::Status Advise(const RepairPlan& plan) {
+    if (HasStep(plan, RepairAction::kAsk)) {
+      Repair kept = given_;
+      Repair dropped = given_;
+      for (const auto& [name, steps] : QuestionsOf(plan)) {
+        kept.committed = WithAnswer(kept.committed, name);
+        dropped.aborted = WithAnswer(dropped.aborted, name);
+      }
+      commands_ = {
+          {"If they were committed, as by another system, make them part of the table:",
+           CommandLine(kept)},
+          {"If they were not, or are stale copies, set them aside:", CommandLine(dropped)}};
+    } else if (HasStep(plan, RepairAction::kLose) && !given_.accept_loss) {
+      SKEP_ASSIGN_OR_RETURN(const std::string replicas,
+                            FileAuditor(run_).AdviseOnReplicas(target_.name()));
+      if (!replicas.empty()) run_.Warn(replicas);
+      Repair accepting = given_;
+      accepting.accept_loss = true;
+      commands_ = {
+          {"There is no good copy of these rows. Name a backup or a replica with --from, or go on "
+           "without them:",
+           CommandLine(accepting)}};
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<int> Report(bool is_done) {
+    std::string text;
+    Json commands = Json::array();
+    for (const auto& [condition, command] : commands_) {
+      text += fmt::format("{}\n  {}\n", condition, command);
+      commands.push_back(command);
+    }
+    for (const std::string& place : set_aside_) text += "set aside in " + Printable(place) + "\n";
+    if (is_done)
+      text += steps_.empty() ? "nothing to repair\n" : "repaired " + target_.ToString() + "\n";
+    const Json reply = {
+        {"steps", steps_},
+        {"done", is_done},
+        {"dryRun", run_.global().dry_run},
+        {"setAside",
+         Transformed(set_aside_, [](const std::string& path) { return Printable(path); })},
+        {"commands", commands}};
+    SKEP_RETURN_IF_ERROR(PrintReply(run_, reply, text));
+    return is_done || run_.global().dry_run ? kDone : kProblemsFound;
+  }
+
+  Run& run_;
+  PatientRun patient_{run_};
+  Repair given_;  // with the answers so far
+  const Resource target_;
+  client::Session* session_ = nullptr;
+  Json steps_ = Json::array();
+  std::vector<std::pair<std::string, std::string>> commands_;  // each with when it is right
+  std::set<std::string> set_aside_;
+};
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Repair& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  SKEP_ASSIGN_OR_RETURN(Resource target, ParseResource(options.target, Scope::kTable));
+  return RepairCommandRun(run, options, std::move(target)).Execute();
+}
+
+}  // namespace skep::cli
