@@ -189,6 +189,7 @@ class State {
   struct Totals {
     CommitSeq seq;
     int64_t open_txns = 0, aborted_txns = 0, tables = 0, locks_held = 0, locks_waiting = 0;
+    int64_t lock_waits = 0;  // requests that have had to wait since the state was loaded
     int64_t queued = 0, working = 0, to_clean = 0;
     int64_t active_workers = 0;
     int64_t damaged_partitions = 0;

@@ -43,6 +43,7 @@ ResourceRef LockRows::Share(const LockResource& resource) {
 
 void LockRows::Add(LockId lock, Request request, int64_t session, Unit& unit) {
   if (session != 0) sessions_[lock] = session;
+  if (request.state() == LockState::kWaiting) ++waits_;
   Put(lock, request, unit);
   CounterOf(request) += std::ssize(request.components);
   requests_.Insert(lock) = std::move(request);

@@ -56,6 +56,7 @@ class LockRows {
 
   int64_t held_components() const { return held_; }
   int64_t waiting_components() const { return waiting_; }
+  int64_t waits() const { return waits_; }
 
   void Load(const StoredState& stored, Clients& clients);
   void Store(StoredState& out) const;
@@ -69,6 +70,7 @@ class LockRows {
   std::map<LockId, int64_t> sessions_;  // LockRow::session of the few that have one
   int64_t held_ = 0;
   int64_t waiting_ = 0;
+  int64_t waits_ = 0;  // requests that were added as waiting ones; not stored
 };
 
 }  // namespace skep::state
