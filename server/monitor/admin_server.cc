@@ -30,8 +30,9 @@ AdminServer::AdminServer(
       port_(port),
       clock_(clock),
       census_(port, fs),
-      executor_("skep-census", 1, clock) {
+      executor_("skep-monitor", 2, clock) {
   executor_.Post([this] { RunCensus(); });
+  executor_.PostAt(clock_.MonoNow() + std::chrono::minutes(1), [this] { EndMinute(); });
   http_.SetPages([this](const PageRequest& request) { return Render(request); });
 }
 
@@ -57,8 +58,9 @@ absl::StatusOr<std::string> AdminServer::Render(const PageRequest& request) {
     return TablePage(std::move(details), trash_bytes, overview);
   }
   SKEP_ASSIGN_OR_RETURN(const Inventory inventory, TakeInventory());
-  return page == Page::kMetrics ? MetricsText(overview, inventory)
-                                : StatusPage(overview, inventory);
+  if (page == Page::kMetrics) return MetricsText(overview, inventory);
+  SKEP_ASSIGN_OR_RETURN(const LastHour hour, TakeLastHour());
+  return StatusPage(overview, inventory, hour);
 }
 
 absl::StatusOr<Overview> AdminServer::TakeOverview() {
@@ -100,6 +102,26 @@ absl::Status AdminServer::CheckServing(bool ready) {
 void AdminServer::RunCensus() {
   census_.Pass();
   executor_.PostAt(clock_.MonoNow() + options_.census_interval, [this] { RunCensus(); });
+}
+
+absl::StatusOr<LastHour> AdminServer::TakeLastHour() {
+  const auto note = [hour = last_hour_, facts = options_.facts, most = census_.Leaders()](
+                        const state::State& state, state::Now now) {
+    const int64_t deltas = most.empty() ? 0 : most.front().deltas;
+    hour->Note(facts().activity.committed, state.Summary(now).lock_waits, deltas);
+    return *hour;
+  };
+  return duties::BlockingRead(port_, note);
+}
+
+void AdminServer::EndMinute() {
+  executor_.PostAt(clock_.MonoNow() + std::chrono::minutes(1), [this] { EndMinute(); });
+  // A loop that does not answer in time still runs both commands later.
+  TakeLastHour().IgnoreError();
+  duties::BlockingRead(port_, [hour = last_hour_](const state::State&, state::Now) {
+    hour->StartMinute();
+    return true;
+  }).IgnoreError();
 }
 
 }  // namespace skep::monitor

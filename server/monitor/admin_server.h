@@ -2,12 +2,14 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "server/duties/trash/trash_keeper.h"
 #include "server/monitor/delta_census.h"
 #include "server/monitor/http_server.h"
+#include "server/monitor/last_hour.h"
 #include "storage/base/thread_executor.h"
 
 namespace skep::monitor {
@@ -41,13 +43,17 @@ class AdminServer {
   // Whether the loop answers and, if `ready`, takes new transactions.
   absl::Status CheckServing(bool ready);
   void RunCensus();
+  absl::StatusOr<LastHour> TakeLastHour();  // brings it up to date
+  void EndMinute();
 
   const Options options_;
   HttpServer& http_;
   duties::CommandPort& port_;
   Clock& clock_;
   DeltaCensus census_;
-  ThreadExecutor executor_;
+  // Used on the loop's thread. Sharers: commands, which can outlive the server.
+  const std::shared_ptr<LastHour> last_hour_ = std::make_shared<LastHour>();
+  ThreadExecutor executor_;  // two threads, so that a long census holds up no minute
 };
 
 }  // namespace skep::monitor

@@ -12,7 +12,7 @@
 #include "storage/fs/root_markers.h"
 #include "storage/model/held_properties.h"
 #include "storage/model/hive/partition_management.h"
-#include "storage/model/replica_source.h"
+#include "storage/model/remedy.h"
 
 namespace skep::monitor {
 namespace {
@@ -22,17 +22,35 @@ using std::chrono::minutes;
 using ConcernKind = state::TableConcern::Kind;
 using Findings = std::vector<Finding>;
 
-Finding AboutCompaction(const CompactionRow& row, const std::string& what, std::string remedy) {
+// The checks whose findings lead to those of others.
+constexpr std::string_view kForeignStore = "foreign_store";
+constexpr std::string_view kUnrecognizedRoot = "unrecognized_root";
+constexpr std::string_view kDamagedFiles = "damaged_files";
+
+std::string RepairOf(const absl::Status& why,
+                     const TableName& table,
+                     const std::string& partition) {
+  const std::string remedy = RemedyOf(why);
+  return remedy.empty() ? RepairCommand(table, partition) : remedy;
+}
+
+std::string DescribeCommand(const TableName& table) {
+  return "skepctl describe table " + ShellWord(table, "");
+}
+
+Finding AboutCompaction(const CompactionRow& row, const std::string& what, std::string command) {
   return {fmt::format(
               "compaction {} of {} {}", row.id.value(), ObjectName(row.name, row.partition), what),
-          std::move(remedy),
+          "",
+          std::move(command),
           row.name.ToString()};
 }
 
 void FindStoreFull(const Overview& o, Findings& found) {
   if (!o.daemon.store_full) return;
   found.push_back({"disk full: rejecting new transactions; commits and aborts continue",
-                   "free space on the filesystem of " + o.daemon.store_path});
+                   "free space on the filesystem of " + o.daemon.store_path,
+                   "df -h " + ShellWord(o.daemon.store_path)});
 }
 
 void FindStoreBacklog(const Overview& o, Findings& found) {
@@ -62,48 +80,57 @@ void FindNoRoot(const Overview& o, Findings& found) {
 }
 
 void FindLowSpace(const Overview& o, Findings& found) {
-  const auto check = [&](const std::string& what, const auto& space, const char* remedy) {
+  const auto check = [&](const auto& what, const auto& space, auto advice, const auto& command) {
     if (!space) return;
     if (space->is_out_of_inodes) {
-      found.push_back({what + " is full: its filesystem has no inode left", remedy});
+      found.push_back({what + " is full: its filesystem has no inode left", advice, command});
     } else if (space->free_bytes < space->total_bytes / 20) {
       found.push_back({fmt::format("{} is {}full: {} of {} are free",
                                    what,
                                    space->free_bytes > 0 ? "nearly " : "",
                                    FormatBytes(space->free_bytes),
                                    FormatBytes(space->total_bytes)),
-                       remedy});
+                       advice,
+                       command});
     }
   };
   for (const duties::RootStatus& root : o.daemon.roots) {
     check("the warehouse root " + root.root,
           root.space,
-          "`skepctl show sizes` shows what takes the space, and `skepctl trash empty` frees the "
-          "trash; what an overwrite has replaced goes there after `skepctl compact TABLE --type "
-          "minor`");
+          "`skepctl trash empty` frees the trash; what an overwrite has replaced goes there after "
+          "a minor compaction",
+          "skepctl show sizes");
   }
-  if (!o.daemon.store_full)
-    check("the disk of " + o.daemon.store_path, o.daemon.store_space, "free space there");
+  const std::string& store = o.daemon.store_path;
+  if (o.daemon.store_full) return;
+  check("the disk of " + store, o.daemon.store_space, "free space", "df -h " + ShellWord(store));
 }
 
 void FindDamagedFiles(const Overview& o, Findings& found) {
   for (const state::TableConcern& one : o.concerns) {
     if (one.kind != ConcernKind::kDamaged) continue;
-    const std::string name = one.table.ToString();
-    found.push_back({one.detail,
-                     fmt::format("`skepctl accept-files {} --dry-run` lists all differences{}{}",
-                                 name,
-                                 one.replicas.empty() ? "" : "; ",
-                                 AdviceOnReplicas(one.replicas)),
-                     name});
+    found.push_back({MessageOf(one.damage),
+                     one.replicas.empty() ? ""
+                                          : "the replica at " + JoinText(one.replicas, " or ") +
+                                                " may have the last good copy; if the trash has "
+                                                "none, add `--from` with the replica's directory",
+                     RepairOf(one.damage, one.table, one.partition),
+                     one.table.ToString()});
   }
 }
 
 void FindSuspendedTable(const Overview& o, Findings& found) {
-  for (const TableName& table : o.suspended) {
+  for (const auto& [table, why] : o.suspended) {
     const std::string name = table.ToString();
-    found.push_back(
-        {name + " is suspended", "`skepctl read " + name + " --limit 1` says why", name});
+    Finding one{name + " is suspended: ", "", RemedyOf(why), name};
+    if (fs::IsUnrecognizedRoot(why)) {
+      one.problem += "its warehouse root is not recognized";
+      one.cause = fs::IsForeignRoot(why) ? kForeignStore : kUnrecognizedRoot;
+    } else {
+      one.problem += MessageOf(why);
+      one.command = RepairOf(why, table, "");
+    }
+    found.push_back(std::move(one));
   }
 }
 
@@ -111,7 +138,8 @@ void FindOutsideRoots(const Overview& o, Findings& found) {
   for (const TableName& table : o.outside_roots) {
     found.push_back(
         {table.ToString() + " is outside warehouse.roots, and is still read and written there",
-         "run `skepctl move warehouse OLD NEW` or `skepctl move table`, or add its root again",
+         "add its root again, or use `skepctl move warehouse` or `skepctl move table`",
+         DescribeCommand(table),
          table.ToString()});
   }
 }
@@ -119,7 +147,8 @@ void FindOutsideRoots(const Overview& o, Findings& found) {
 void FindUnreviewedRestore(const Overview& o, Findings& found) {
   if (o.daemon.restore_report.empty()) return;
   found.push_back({"automatic compaction and cleaning are off after a restore",
-                   "check the tables, remove " + o.daemon.restore_report + " and reload skepd"});
+                   "check the tables, remove " + o.daemon.restore_report + " and reload skepd",
+                   "cat " + ShellWord(o.daemon.restore_report)});
 }
 
 void FindCleanerOff(const Overview& o, Findings& found) {
@@ -142,7 +171,7 @@ void FindOldBackup(const Overview& o, Findings& found) {
   found.push_back({last == Timestamp()
                        ? "the store has no backup"
                        : "the newest backup is " + FormatSpan(o.now - last) + " old",
-                   "run `skepctl backup`, and enable skep-backup.timer"});
+                   "enable skep-backup.timer"});
 }
 
 void FindArchiveLag(const Overview& o, Findings& found) {
@@ -164,6 +193,7 @@ void FindReplicaLag(const Overview& o, Findings& found) {
              "the replica {} may be {} behind its source", name.ToString(), FormatSpan(lag)),
          "run `skepctl replicate` at its source; if rounds are meant to be rarer, raise "
          "monitor.max_replica_lag",
+         DescribeCommand(name),
          name.ToString()});
   }
 }
@@ -193,11 +223,15 @@ void FindScrubBehind(const Overview& o, Findings& found) {
 }
 
 void FindLongTransaction(const Overview& o, Findings& found) {
-  const auto& txn = o.totals.oldest_open;
-  if (!txn || !txn->open || o.now - txn->open->open_time <= hours(1)) return;
+  // A compaction takes as long as its input demands.
+  const auto txn = std::ranges::find_if(o.transactions, [](const state::TxnInfo& one) {
+    return one.open && one.open->type != TxnType::kCompaction;
+  });
+  if (txn == o.transactions.end() || o.now - txn->open->open_time <= hours(1)) return;
   found.push_back({fmt::format("transaction {} has been open for {}",
                                txn->id.value(),
                                FormatSpan(o.now - txn->open->open_time)),
+                   "",
                    "skepctl explain transaction " + txn->id.ToString()});
 }
 
@@ -207,16 +241,26 @@ void FindLongLockWait(const Overview& o, Findings& found) {
     found.push_back(
         {fmt::format(
              "lock {} has waited for {}", lock.lock.value(), FormatSpan(o.now - lock.request_time)),
+         "",
          "skepctl explain lock " + lock.lock.ToString()});
   }
 }
 
 void FindFailedCompaction(const Overview& o, Findings& found) {
   for (const CompactionRow& row : o.failures) {
-    found.push_back(
-        AboutCompaction(row,
-                        "failed: " + row.error,
-                        "skepctl explain compaction " + ObjectName(row.name, row.partition)));
+    const auto damaged = std::ranges::find_if(o.concerns, [&](const state::TableConcern& one) {
+      return one.kind == ConcernKind::kDamaged && one.table == row.name &&
+             one.partition == row.partition;
+    });
+    if (damaged == o.concerns.end()) {
+      const std::string explain =
+          "skepctl explain compaction " + ShellWord(row.name, row.partition);
+      found.push_back(AboutCompaction(row, "failed: " + row.error, explain));
+    } else {
+      const std::string repair = RepairOf(damaged->damage, row.name, row.partition);
+      found.push_back(AboutCompaction(row, "failed, and needs the repair first", repair));
+      found.back().cause = kDamagedFiles;
+    }
   }
 }
 
@@ -226,10 +270,8 @@ void FindStalledQueue(const Overview& o, Findings& found) {
     if (row.state != CompactionState::kInitiated ||
         (has_worker && o.now - row.enqueue_time <= hours(1)))
       continue;
-    found.push_back(
-        AboutCompaction(row,
-                        "is waiting for a worker",
-                        "raise compactor.workers, or start `skepd worker` for its pool"));
+    found.push_back(AboutCompaction(row, "is waiting for a worker", "skepctl show compactions"));
+    found.back().advice = "raise compactor.workers, or start `skepd worker` for its pool";
   }
 }
 
@@ -240,18 +282,17 @@ void FindBlockedCleaner(const Overview& o, Findings& found) {
       continue;
     found.push_back(AboutCompaction(row,
                                     "has not been cleaned for over a day",
-                                    "skepctl explain cleaner " + row.name.ToString()));
+                                    "skepctl explain cleaner " + ShellWord(row.name, "")));
   }
 }
 
 void FindLeftoverFiles(const Overview& o, Findings& found) {
   for (const state::TableConcern& one : o.concerns) {
     if (one.kind != ConcernKind::kLeftoverFiles) continue;
-    const std::string name = one.table.ToString();
-    found.push_back(
-        {one.detail + " was dropped, but has files that are not known to be its own",
-         "remove all that is there beside the empty base, or move it out of the warehouse",
-         name});
+    found.push_back({one.detail + " was dropped, but has files that are not known to be its own",
+                     "",
+                     RepairCommand(one.table, one.partition),
+                     one.table.ToString()});
   }
 }
 
@@ -261,6 +302,7 @@ void FindHeldRetention(const Overview& o, Findings& found) {
     const std::string name = one.table.ToString();
     found.push_back({name + ": " + DescribeHeldProperty(kPartitionRetentionProperty, one.detail),
                      HeldPropertyRemedy(one.table, kPartitionRetentionProperty, one.detail),
+                     DescribeCommand(one.table),
                      name});
   }
 }
@@ -270,17 +312,20 @@ void FindBlockedErasure(const Overview& o, Findings& found) {
     const std::string name = one.table.ToString();
     const std::string cannot = name + " cannot keep its skep.erase.within: ";
     if (one.kind == ConcernKind::kErasureOfExternal)
-      found.push_back(
-          {cannot + "it is external", "make it transactional, or unset the property", name});
-    if (one.kind == ConcernKind::kErasureWithoutCleanup)
-      found.push_back({cannot + "it has NO_CLEANUP=true", "unset that", name});
+      found.push_back({cannot + "it is external",
+                       "make it transactional, or unset the property",
+                       DescribeCommand(one.table),
+                       name});
+    if (one.kind != ConcernKind::kErasureWithoutCleanup) continue;
+    const std::string set = "skepctl set properties " + ShellWord(one.table, "");
+    found.push_back({cannot + "it has NO_CLEANUP=true", "", set + " --unset " + one.detail, name});
   }
 }
 
 void FindFailedReload(const Overview& o, Findings& found) {
   if (!o.daemon.reload_failed) return;
   found.push_back({"the last reload was rejected, so older settings and tokens still apply",
-                   "run `skepd --check-config`, correct the errors and reload skepd"});
+                   "correct the errors and reload skepd"});
 }
 
 void FindExpiringCertificate(const Overview& o, Findings& found) {
@@ -304,11 +349,11 @@ void FindBloatedDatabase(const Overview& o, Findings& found) {
   const auto& failover = o.daemon.failover;
   if (!failover || failover->head_table_bytes < 1 << 20) return;
   const std::string& holder = failover->oldest_snapshot;
-  const std::string vacuum = "run `VACUUM FULL skep_head` in PostgreSQL";
   found.push_back({"the table skep_head has one row but takes " +
                        FormatBytes(failover->head_table_bytes) +
                        (holder.empty() ? "" : "; the oldest snapshot is held by " + holder),
-                   holder.empty() ? vacuum : "end that snapshot, and then " + vacuum});
+                   std::string(holder.empty() ? "" : "end that snapshot, and ") +
+                       "point psql at the store's database"});
 }
 
 void FindNoStandby(const Overview& o, Findings& found) {
@@ -345,25 +390,30 @@ struct HealthCheck {
   std::string_view name;  // alert rules use it
   std::string_view area;  // scripts that read `skepctl doctor` use it
   void (*find)(const Overview&, Findings&);
+  std::string_view command = {};  // for findings that have none of their own
+  Severity severity = Severity::kWarning;
 };
 
+constexpr char kCheckConfig[] = "skepd --check-config";
+constexpr char kShowStatus[] = "skepctl status";
+
 constexpr HealthCheck kHealthChecks[] = {
-    {"store_full", "disk", FindStoreFull},
-    {"store_backlog", "store", FindStoreBacklog},
-    {"foreign_store", "store", FindForeignStore},
-    {"unrecognized_root", "warehouse", FindUnrecognizedRoot},
-    {"no_root", "warehouse", FindNoRoot},
-    {"low_space", "space", FindLowSpace},
-    {"damaged_files", "files", FindDamagedFiles},
-    {"suspended_table", "tables", FindSuspendedTable},
+    {"store_full", "disk", FindStoreFull, "", Severity::kCritical},
+    {"store_backlog", "store", FindStoreBacklog, "journalctl -u skepd", Severity::kCritical},
+    {kForeignStore, "store", FindForeignStore, kShowStatus, Severity::kCritical},
+    {kUnrecognizedRoot, "warehouse", FindUnrecognizedRoot, kShowStatus, Severity::kCritical},
+    {"low_space", "space", FindLowSpace, "", Severity::kCritical},
+    {kDamagedFiles, "files", FindDamagedFiles, "", Severity::kCritical},
+    {"suspended_table", "tables", FindSuspendedTable, kShowStatus, Severity::kCritical},
+    {"no_root", "warehouse", FindNoRoot, kCheckConfig},
     {"outside_roots", "warehouse", FindOutsideRoots},
     {"unreviewed_restore", "restore", FindUnreviewedRestore},
-    {"cleaner_off", "cleaner", FindCleanerOff},
-    {"clock_was_ahead", "clock", FindClockWasAhead},
-    {"old_backup", "backup", FindOldBackup},
-    {"archive_lag", "archive", FindArchiveLag},
+    {"cleaner_off", "cleaner", FindCleanerOff, kCheckConfig},
+    {"clock_was_ahead", "clock", FindClockWasAhead, "date -u"},
+    {"old_backup", "backup", FindOldBackup, "skepctl backup"},
+    {"archive_lag", "archive", FindArchiveLag, kShowStatus},
     {"replica_lag", "replicas", FindReplicaLag},
-    {"scrub_behind", "scrub", FindScrubBehind},
+    {"scrub_behind", "scrub", FindScrubBehind, kCheckConfig},
     {"long_transaction", "transactions", FindLongTransaction},
     {"long_lock_wait", "locks", FindLongLockWait},
     {"failed_compaction", "compactions", FindFailedCompaction},
@@ -372,13 +422,13 @@ constexpr HealthCheck kHealthChecks[] = {
     {"leftover_files", "cleaner", FindLeftoverFiles},
     {"held_retention", "retention", FindHeldRetention},
     {"blocked_erasure", "erasure", FindBlockedErasure},
-    {"failed_reload", "configuration", FindFailedReload},
-    {"expiring_certificate", "certificate", FindExpiringCertificate},
-    {"unsafe_database", "postgresql", FindUnsafeDatabase},
-    {"bloated_database", "postgresql", FindBloatedDatabase},
-    {"no_standby", "standby", FindNoStandby},
-    {"standby_roots", "standby", FindStandbyRoots},
-    {"standby_version", "version", FindStandbyVersion},
+    {"failed_reload", "configuration", FindFailedReload, kCheckConfig},
+    {"expiring_certificate", "certificate", FindExpiringCertificate, kCheckConfig},
+    {"unsafe_database", "postgresql", FindUnsafeDatabase, "psql -c 'SHOW fsync'"},
+    {"bloated_database", "postgresql", FindBloatedDatabase, "psql -c 'VACUUM FULL skep_head'"},
+    {"no_standby", "standby", FindNoStandby, kShowStatus},
+    {"standby_roots", "standby", FindStandbyRoots, kShowStatus},
+    {"standby_version", "version", FindStandbyVersion, kShowStatus},
 };
 
 }  // namespace
@@ -397,11 +447,15 @@ std::vector<Finding> CheckHealth(const Overview& overview) {
     if (const int64_t count = std::ssize(found); count > Overview::kMaxRows) {
       found.resize(Overview::kMaxRows);
       found.back() = {fmt::format("{} more of this kind", count - Overview::kMaxRows + 1),
-                      "as above"};
+                      "",
+                      "skepctl doctor"};
     }
     for (Finding& finding : found) {
       finding.check = check.name;
       finding.area = check.area;
+      finding.severity = check.severity;
+      if (finding.command.empty()) finding.command = check.command;
+      if (finding.cause.empty()) finding.cause = check.name;
       all.push_back(std::move(finding));
     }
   }

@@ -11,17 +11,34 @@
 
 namespace skep::monitor {
 
+// As in the alert rules. Critical: reads or writes are refused, or soon will be.
+enum class Severity { kCritical, kWarning };
+constexpr std::string_view SeverityName(Severity severity) {
+  return severity == Severity::kCritical ? "critical" : "warning";
+}
+
 struct Finding {
   std::string problem;
-  std::string remedy;
+  std::string advice;  // what to know or do before the command; may be empty
+  // Quoted for a shell. If no command solves the problem, it shows more or checks the solution.
+  std::string command = {};
   std::string table = {};  // DB.TABLE, if it is about one
+  // The check whose finding has led to this one; otherwise the same as `check`.
+  std::string_view cause = {};
   std::string_view check = {};
   std::string_view area = {};  // which several checks may share
+  Severity severity = Severity::kWarning;
+
+  // The advice and the command as one sentence.
+  std::string Remedy() const {
+    return advice.empty() ? command : advice + "; run `" + command + "`";
+  }
 };
 
 std::vector<std::string_view> HealthCheckNames();
 
-// The gravest come first. Each check has at most Overview::kMaxRows.
+// The gravest come first, and causes before their effects. Each check has at most
+// Overview::kMaxRows.
 std::vector<Finding> CheckHealth(const Overview& overview);
 
 }  // namespace skep::monitor

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/state/catalog/catalog.h"
 #include "server/state/compaction/compactions.h"
 #include "server/state/files/files.h"
 #include "server/state/history/history.h"
@@ -49,14 +50,16 @@ Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts dae
   }
   for (const CompactionState listed : {CompactionState::kWorking,
                                        CompactionState::kInitiated,
-                                       CompactionState::kReadyForCleaning,
-                                       CompactionState::kFailed}) {
+                                       CompactionState::kReadyForCleaning}) {
     for (CompactionRow& row :
          state.compactions().List({.states = {listed}, .limit = Overview::kMaxRows}))
       overview.compactions.push_back(std::move(row));
   }
   overview.failures = state.compactions().StandingFailures(Overview::kMaxRows);
-  overview.suspended = state.files().SuspendedTables();
+  for (const TableName& name : state.files().SuspendedTables()) {
+    if (const TableRow* const table = state.catalog().FindTable(name))
+      overview.suspended.push_back({name, state.files().CheckNotSuspended(table->id)});
+  }
   overview.outside_roots = state.locations().TablesOutside(daemon.warehouse_roots);
   overview.concerns = state.files().TableConcerns();
   overview.replicas = state.replicas().ReplicaLags(now.wall);

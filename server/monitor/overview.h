@@ -59,6 +59,10 @@ struct Overview {
     // Each one is in the way of the one before it.
     std::vector<state::Blocker> chain;
   };
+  struct Suspension {
+    TableName table;
+    absl::Status why;
+  };
 
   static constexpr int64_t kMaxRows = 100;  // of each list
 
@@ -67,9 +71,9 @@ struct Overview {
   state::State::Totals totals;
   std::vector<state::TxnInfo> transactions;  // oldest first
   std::vector<Wait> waits;                   // oldest first
-  std::vector<CompactionRow> compactions;    // unfinished ones, then failed ones
+  std::vector<CompactionRow> compactions;    // unfinished ones, the running ones first
   std::vector<CompactionRow> failures;       // that no later compaction has followed
-  std::vector<TableName> suspended;
+  std::vector<Suspension> suspended;
   std::vector<TableName> outside_roots;
   std::vector<state::TableConcern> concerns;
   std::vector<state::ReplicaLag> replicas;

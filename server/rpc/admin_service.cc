@@ -103,7 +103,9 @@ absl::Status ReportHealth(const Dependencies& d,
     out.set_area(std::string(finding.area));
     out.set_table(finding.table);
     out.set_problem(wire::WireText(finding.problem));
-    out.set_remedy(wire::WireText(finding.remedy));
+    out.set_remedy(wire::WireText(finding.Remedy()));
+    out.set_severity(std::string(monitor::SeverityName(finding.severity)));
+    out.set_command(wire::WireText(finding.command));
   }
   return absl::OkStatus();
 }

@@ -3,12 +3,14 @@
 import html
 import json
 import re
+import shlex
 import shutil
 import urllib.error
 
 from harness import wait_for
 from launcher import SKEPD, run
 from monitor_harness import MARKUP, ROOT, MonitorTest
+from secure_daemon import Client
 
 
 class HealthCase(MonitorTest):
@@ -22,6 +24,9 @@ class HealthCase(MonitorTest):
         wait_for(lambda: self.count(check) == 1, check)
         self.assertEqual(sum(text in problem for problem in self.findings()), 1)
         self.assertIn(text, html.unescape(self.get("/").split("<h2>")[1]))
+
+    def commands(self, table):
+        return [shlex.split(html.unescape(one)) for one in re.findall("<pre>(.*)</pre>", self.get(f"/table?name={table}"))]
 
 
 class Checks(HealthCase):
@@ -59,9 +64,18 @@ class Checks(HealthCase):
         shutil.copy(original, stray := original.with_name("000001_0"))
         self.send(reader, "COMMIT")
         self.assert_found("leftover_files", f"{original.parent} was dropped")
+        self.assertEqual(self.commands(f"{self.database}.t"), [["skepctl", "repair", f"{self.database}.t/p=1"]])
         self.assertEqual((original.exists(), self.sql("SELECT * FROM t FOR SYSTEM_VERSION AS OF 0")), (False, [[1, 1]]))
         stray.unlink()
         wait_for(lambda: self.count("leftover_files") == 0, "the purger")
+
+    def test_the_command_ends_its_finding(self):
+        table = f"{self.database}.t"
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('skep.erase.within'='28d', 'no_cleanup'='true')")
+        self.assert_found("blocked_erasure", "NO_CLEANUP")
+        ((_, *arguments),) = self.commands(table)
+        self.ctl(*arguments)
+        self.assertEqual(self.count("blocked_erasure"), 0)
 
     def test_the_page_of_a_table(self):
         table = f"{self.database}.t"
@@ -77,6 +91,28 @@ class Checks(HealthCase):
         self.assertRegex(page, rf"(?s)<td>s={html.escape(MARKUP)}</td><td>1</td>.*major</td><td>succeeded.*<td>3</td>.*INSERT")
         with self.assertRaisesRegex(urllib.error.HTTPError, "404"):
             self.get("/table?name=%3Cb%3E")
+
+
+class LostFiles(HealthCase):
+    def test_they_are_one_cause_with_a_command_for_each_partition(self):
+        table, cities = f"{self.database}.t", ("<b>", "New York", "Oslo")
+        insert = "INSERT INTO t VALUES " + ", ".join(f"(1, '{city}')" for city in cities) + ";"
+        self.sql("CREATE TABLE t (k int) PARTITIONED BY (city string);" + 2 * insert)
+        self.ctl("backup")
+        self.assertIn("<b>Healthy</b>", self.get("/"))
+        lost = list((self.home / f"warehouse/{self.database}.db/t").glob("*/delta_0000001*/bucket*"))
+        for file in lost:
+            file.unlink()
+        self.try_ctl("compact", table, "--type", "major", "--wait")
+        wait_for(lambda: (self.count("damaged_files"), self.count("failed_compaction")) == (3, 3), "the findings")
+        page = self.get("/")
+        self.assertIn("<b>Not healthy</b> 1 critical problem, 0 warnings", page)
+        self.assertEqual([page.count(html.escape(str(file))) for file in lost], [1, 1, 1])
+        self.assertEqual(self.commands(table), [["skepctl", "repair", f"{table}/city={city}"] for city in cities])
+        client = Client(self.env["SKEP_ENDPOINT"])
+        self.addCleanup(client.channel.close)
+        self.assertEqual([(one["severity"], shlex.split(one["command"])) for one in client.call("CheckHealth")[1]["findings"][:3]],
+                         [("critical", command) for command in self.commands(table)])
 
 
 class SlowScrub(HealthCase):

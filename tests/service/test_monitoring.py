@@ -51,7 +51,8 @@ class EndpointTest(MonitorTest):
         next((self.home / f"warehouse/{self.database}.db/t").glob("delta*/bucket*")).write_bytes(b"ORC" * 99)
         self.try_ctl("compact", f"{self.database}.t", "--type", "major", "--wait")
         self.assertEqual(self.metrics()['skep_compaction_finished_total{result="failed"}'], 1)
-        self.assertRegex(self.get("/"), rf"{self.database}\.t</a></td><td>major</td><td>failed</td>.*bucket_00000")
+        self.assertRegex(self.get("/"), rf"bucket_00000.*\n<p>compaction \d+ of {self.database}\.t failed, and needs the repair")
+        self.assertRegex(self.get(f"/table?name={self.database}.t"), r"<td>major</td><td>failed</td>.*bucket_00000")
         self.fails(f"of {self.database}.t failed", "doctor")
 
     def test_page_shows_wait_chains_and_escapes_names(self):
@@ -74,6 +75,23 @@ class EndpointTest(MonitorTest):
 
         self.assertEqual(named("docs/monitoring.md"), served)
         self.assertLessEqual(named("deploy/monitoring/alerts.yml") | named("deploy/monitoring/dashboard.json"), served)
+
+
+class ChartTest(MonitorTest):
+    def bars(self, title):
+        (chart,) = re.findall(rf'<svg role="img" aria-label="{title}".*', self.get("/"))
+        return [int(value) for value in re.findall(r"min ago: (\d+)", chart)]
+
+    def test_charts_count_commits_lock_waits_and_deltas(self):
+        self.assertEqual(self.bars("Lock waits per minute"), [])
+        self.sql("CREATE TABLE t (k int);" + 4 * "INSERT INTO t VALUES (1);")
+        wait_for(lambda: self.bars("Most deltas in a partition")[-1:] == [4], "four deltas")
+        self.assertEqual(sum(self.bars("Commits per minute")), self.metrics()["skep_txn_committed_total"])
+        first = self.make_wait_chain()
+        self.assertIn("<dt>Waiting locks</dt><dd>2 ", self.get("/"))
+        self.send(first, "ROLLBACK")
+        wait_for(lambda: not self.listed("locks"), "the other sessions")
+        self.assertEqual(sum(self.bars("Lock waits per minute")), 2)
 
 
 class AbortLogTest(MonitorTest):

@@ -1,10 +1,13 @@
 #include "server/monitor/pages/html.h"
 
+#include <algorithm>
+
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include "storage/base/quantities.h"
 #include "storage/base/text.h"
 
 namespace skep::monitor {
@@ -20,7 +23,25 @@ h2 { font-size: 1.15em; margin: 1.6em 0 .4em }
 section { overflow-x: auto }
 table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; vertical-align: top; padding: .3em 1.2em .3em 0; border-bottom: 1px solid #8884 }
-[role=alert] { border-left: .3em solid #d33; padding: .5em 1em; background: #d332; overflow-wrap: anywhere }
+th, small, dt { font-weight: normal; color: color-mix(in srgb, currentColor 70%, transparent) }
+.healthy { --tone: #1a7f37 } .warning { --tone: #a86400 } .critical, [role=alert] { --tone: #cf222e }
+[role=status], [role=alert], article { margin: .6em 0; padding: .6em 1em; overflow-wrap: anywhere;
+  border-left: .3em solid var(--tone); background: color-mix(in srgb, var(--tone) 9%, transparent) }
+[role=status] b { font-size: 1.3em }
+dl, .charts { display: grid; gap: .8em 1.5em; margin: 1.2em 0 }
+dl { grid-template-columns: repeat(auto-fit, minmax(8.5em, 1fr)) }
+dd { margin: 0; font-size: 1.3em; font-weight: 600 }
+.charts { grid-template-columns: repeat(auto-fit, minmax(15em, 1fr)) }
+figure { margin: 0 }
+svg { display: block; width: 100%; height: 3.6em; fill: #3b82c4; background: #8881 }
+figcaption, footer, header, [role=status] { display: flex; flex-wrap: wrap; gap: 0 .7em; align-items: baseline }
+figcaption, footer { justify-content: space-between }
+mark { background: var(--tone); color: #fff; padding: .1em .6em; border-radius: 1em; font-size: .85em }
+h3, article p, pre { margin: .3em 0; font-size: 1em }
+pre + p, pre + details { margin-top: 1em }
+h3::first-letter { text-transform: uppercase }
+pre, code { font: .9em ui-monospace, monospace }
+pre { width: fit-content; padding: .3em .6em; background: Canvas; border: 1px solid #8884; white-space: pre-wrap; user-select: all }
 </style></head><body><h1><a href=".">Skep</a></h1>
 )";
 
@@ -34,15 +55,10 @@ std::string EncodeParameter(std::string_view text) {
   return encoded;
 }
 
-// Escapes the text, and sets what is between backquotes as code.
-std::string WithCode(std::string_view text) {
-  std::string html;
-  bool is_code = false;
-  for (const std::string_view part : SplitText(text, '`')) {
-    html += is_code ? "<code>" + Escape(part) + "</code>" : Escape(part);
-    is_code = !is_code;
-  }
-  return html;
+std::string Cell(const std::string& column, const std::string& text) {
+  if (column == "Table") return TableLink(text.substr(0, text.find('/')), text);
+  if (column != "Done" || text.empty()) return Escape(text);
+  return fmt::format(R"(<progress max="100" value="{0}"></progress>&nbsp;{0}%)", Escape(text));
 }
 
 }  // namespace
@@ -77,28 +93,29 @@ std::string Section(std::string_view title,
   html += "<table><tr><th>" + JoinText(columns, "</th><th>") + "</th></tr>\n";
   for (const std::vector<std::string>& row : rows) {
     html += "<tr>";
-    for (size_t i = 0; i < row.size(); ++i) {
-      const std::string& cell = row[i];
-      html +=
-          "<td>" +
-          (columns[i] == "Table" ? TableLink(cell.substr(0, cell.find('/')), cell) : Escape(cell)) +
-          "</td>";
-    }
+    for (size_t i = 0; i < row.size(); ++i) html += "<td>" + Cell(columns[i], row[i]) + "</td>";
     html += "</tr>\n";
   }
   return html + "</table></section>\n";
 }
 
-std::string FindingsSection(const std::vector<Finding>& findings) {
-  std::string html = "<section><h2>Needs attention</h2>\n";
-  for (const Finding& one : findings) {
-    html += fmt::format("<p role=\"alert\"><b>{}</b> {}<br>{}<br>→ {}</p>\n",
-                        absl::StrReplaceAll(std::string(one.check), {{"_", " "}}),
-                        one.table.empty() ? "" : TableLink(one.table, one.table),
-                        WithCode(one.problem),
-                        WithCode(one.remedy));
+std::string Chart(std::string_view title, const std::vector<int64_t>& minutes) {
+  static constexpr char kBar[] =
+      R"(<rect x="{0}" y="{1}" width=".8" height="{2}"><title>{3} min ago: {4}</title></rect>)";
+  static constexpr char kFigure[] = R"(<figure><figcaption>{0} <small>peak {1}</small></figcaption>
+<svg role="img" aria-label="{0}" viewBox="0 0 60 100" preserveAspectRatio="none">{2}</svg>
+<footer><small>an hour ago</small> <small>now</small></footer></figure>
+)";
+  const int64_t peak = std::ranges::max(minutes);
+  std::string bars;
+  int64_t age = std::ssize(minutes);
+  for (const int64_t value : minutes) {
+    --age;
+    if (value == 0) continue;
+    const int64_t height = std::max<int64_t>(100 * value / peak, 3);  // so that a small one shows
+    bars += fmt::format(kBar, 59 - age, 100 - height, height, age, value);
   }
-  return html + (findings.empty() ? "<p>Nothing.</p>" : "") + "</section>\n";
+  return fmt::format(kFigure, title, peak, bars);
 }
 
 std::string CompactionsSection(std::string_view title,
@@ -107,15 +124,20 @@ std::string CompactionsSection(std::string_view title,
   Rows rows;
   rows.reserve(compactions.size());
   for (const CompactionRow& row : compactions) {
+    const auto [total, copied, rewritten] = row.bytes;
+    const bool has_progress = row.state == CompactionState::kWorking && total > 0;
     rows.push_back({row.id.ToString(),
                     ObjectName(row.name, row.partition),
                     AsciiLower(CompactionTypeName(row.type)),
                     absl::StrReplaceAll(AsciiLower(CompactionStateName(row.state)), {{"_", " "}}),
+                    has_progress ? std::to_string(100 * (copied + rewritten) / total) : "",
+                    total > 0 ? FormatBytes(total) : "",
                     Age(now, row.enqueue_time),
                     row.worker,
                     row.error});
   }
-  return Section(title, {"Id", "Table", "Type", "State", "Age", "Worker", "Error"}, rows);
+  return Section(
+      title, {"Id", "Table", "Type", "State", "Done", "Input", "Age", "Worker", "Error"}, rows);
 }
 
 }  // namespace skep::monitor

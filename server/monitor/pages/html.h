@@ -2,11 +2,12 @@
 
 // The parts that the pages share. There are no scripts.
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "server/monitor/health.h"
+#include "storage/model/rows.h"
 
 namespace skep::monitor {
 
@@ -20,11 +21,13 @@ std::string TableLink(const std::string& table,
                       std::string_view text,
                       const std::string& after = "");
 
-// Escapes all cells. Those of a column named "Table" link to their table's page.
+// Escapes all cells. Those of a column named "Table" link to their table's page, and those of
+// one named "Done" are percentages, which get a bar.
 std::string Section(std::string_view title,
                     const std::vector<std::string>& columns,
                     const Rows& rows);
-std::string FindingsSection(const std::vector<Finding>& findings);
+// Inline SVG of an hour, with a bar for each minute and the last at the right edge. Needs one.
+std::string Chart(std::string_view title, const std::vector<int64_t>& minutes);
 std::string CompactionsSection(std::string_view title,
                                const std::vector<CompactionRow>& compactions,
                                Timestamp now);

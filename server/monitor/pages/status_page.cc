@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/monitor/pages/findings.h"
 #include "server/monitor/pages/html.h"
 #include "storage/base/quantities.h"
 #include "storage/base/text.h"
@@ -18,20 +19,32 @@ std::string Owner(const auto& lock) {
          " (" + lock.user + ")";
 }
 
-std::string Summary(const Overview& overview) {
+std::string KeyFigures(const Overview& overview, const Inventory& inventory) {
+  static constexpr char kFigure[] = "<div><dt>{}</dt><dd>{} <small>{}</small></dd></div>\n";
+  const state::State::Totals& totals = overview.totals;
+  const Timestamp backup = overview.daemon.archive.last_backup;
+  const std::string age = backup == Timestamp() ? "never" : Age(overview.now, backup) + " ago";
+  return "<dl>" + fmt::format(kFigure, "Tables", totals.tables, FormatBytes(inventory.bytes)) +
+         fmt::format(kFigure, "Damaged partitions", totals.damaged_partitions, "") +
+         fmt::format(kFigure, "Open transactions", totals.open_txns, "") +
+         fmt::format(kFigure, "Waiting locks", totals.locks_waiting, "") +
+         fmt::format(
+             kFigure, "Compacting", totals.working, fmt::format("and {} queued", totals.queued)) +
+         fmt::format(kFigure, "Last backup", age, "") + "</dl>\n";
+}
+
+std::string Charts(const LastHour& hour) {
+  return "<section class=\"charts\">" + Chart("Commits per minute", hour.commits) +
+         Chart("Lock waits per minute", hour.lock_waits) +
+         Chart("Most deltas in a partition", hour.deltas) + "</section>\n";
+}
+
+std::string Server(const Overview& overview) {
   const DaemonFacts& daemon = overview.daemon;
-  std::string html = fmt::format(
-      "<h2>Server</h2><p>Version {}, up for {}. Tables: {}. Open transactions: {}. Queued "
-      "compactions: {}. Last "
-      "backup: {}. <a href=\"metrics\">Metrics</a></p>\n",
-      Escape(daemon.version),
-      Age(overview.now, daemon.start_time),
-      overview.totals.tables,
-      overview.totals.open_txns,
-      overview.totals.queued,
-      daemon.archive.last_backup == Timestamp()
-          ? "never"
-          : Age(overview.now, daemon.archive.last_backup) + " ago");
+  std::string html =
+      fmt::format("<h2>Server</h2><p>Version {}, up for {}. <a href=\"metrics\">Metrics</a></p>\n",
+                  Escape(daemon.version),
+                  Age(overview.now, daemon.start_time));
   if (daemon.failover) {
     html += fmt::format("<p>{} is the active daemon. Standbys: {}.</p>\n",
                         Escape(daemon.failover->name),
@@ -140,12 +153,13 @@ std::string StandbyPage(const meta::FailoverStatus& failover) {
                               failover.problem.empty() ? "" : alert));
 }
 
-std::string StatusPage(const Overview& overview, const Inventory& inventory) {
-  return Document(
-      FindingsSection(CheckHealth(overview)) + Summary(overview) + kTableForm +
-      Storage(overview, inventory) + Waits(overview) + Transactions(overview) +
-      CompactionsSection("Unfinished and failed compactions", overview.compactions, overview.now) +
-      Replicas(overview.replicas) + Tables(inventory));
+std::string StatusPage(const Overview& overview, const Inventory& inventory, const LastHour& hour) {
+  const std::vector<Finding> findings = CheckHealth(overview);
+  return Document(Verdict(findings) + KeyFigures(overview, inventory) + Charts(hour) +
+                  FindingsSection(findings) +
+                  CompactionsSection("Unfinished compactions", overview.compactions, overview.now) +
+                  Waits(overview) + Transactions(overview) + Server(overview) + kTableForm +
+                  Storage(overview, inventory) + Replicas(overview.replicas) + Tables(inventory));
 }
 
 }  // namespace skep::monitor

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/monitor/pages/findings.h"
 #include "server/monitor/pages/html.h"
 #include "server/state/catalog/catalog.h"
 #include "server/state/compaction/compactions.h"
@@ -106,7 +107,7 @@ std::string TablePage(TableDetails details, int64_t trash_bytes, const Overview&
       fmt::format("<h2>{}</h2><p>{}</p>\n", Escape(table.name.ToString()), Escape(table.location));
   std::vector<Finding> findings = CheckHealth(overview);
   std::erase_if(findings, [&](const Finding& one) { return one.table != table.name.ToString(); });
-  const std::string attention = findings.empty() ? "" : FindingsSection(findings);
+  const std::string attention = FindingsSection(findings);
   if (!details.stored)
     return Document(html + attention +
                     "<p>It is not transactional, so Skep records no files or versions of it.</p>");

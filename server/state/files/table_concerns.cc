@@ -29,10 +29,11 @@ void AddDamageConcerns(const State::Impl& s,
   for (int i = 0; i < kConcernsPerTable && it != s.damaged.end() && it->first.first == table.id;
        ++i, ++it) {
     const Attachments replicas = s.attachments.WithPrefix(table.id, "", kReplicaAttachment);
-    concerns.push_back({ConcernKind::kDamaged,
-                        table.name,
-                        MessageOf(it->second),
-                        Transformed(replicas, &Attachment::value)});
+    concerns.push_back({.kind = ConcernKind::kDamaged,
+                        .table = table.name,
+                        .partition = it->first.second,
+                        .damage = it->second,
+                        .replicas = Transformed(replicas, &Attachment::value)});
   }
 }
 
@@ -44,7 +45,10 @@ void AddPropertyConcerns(const TableRow& table, std::vector<TableConcern>& conce
   if (table.kind == TableKind::kExternal) {
     concerns.push_back({ConcernKind::kErasureOfExternal, table.name});
   } else if (ForbidsCleanup(table.properties)) {
-    concerns.push_back({ConcernKind::kErasureWithoutCleanup, table.name});
+    const auto property = std::ranges::find_if(table.properties, [](const auto& one) {
+      return AsciiEqualsIgnoreCase(one.first, "NO_CLEANUP");
+    });
+    concerns.push_back({ConcernKind::kErasureWithoutCleanup, table.name, property->first});
   }
 }
 
@@ -56,7 +60,8 @@ void AddLeftoverConcerns(const State::Impl& s,
     if (s.registry.DroppedPartitions(table.id).contains(it->second))
       concerns.push_back({ConcernKind::kLeftoverFiles,
                           table.name,
-                          PartitionDirectory(table.location, it->second)});
+                          PartitionDirectory(table.location, it->second),
+                          it->second});
   }
 }
 
