@@ -59,6 +59,15 @@ std::optional<FileSizes> ListOutputs(fs::FileSystem& fs,
   return complete ? std::optional(files) : std::nullopt;
 }
 
+std::string DescribeFailure(const absl::Status& error,
+                            const CompactionRow& row,
+                            const compact::CompactionRequest& request) {
+  // For the tables of a metastore there is no record of files, and so no repair.
+  if (table::IsDamage(error) && request.recorded.next_write_id.is_none())
+    return MessageOf(error) + "; restore the file, or take it out if it is not the table's";
+  return MessageOf(table::WithRepair(error, row.name, row.partition));
+}
+
 }  // namespace
 
 compact::CompactionRequest JobOf(const state::ClaimedCompaction& claimed) {
@@ -199,7 +208,7 @@ void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
     return GiveUp(stopped                      ? CompactionState::kInitiated
                   : IsRefusal(result.status()) ? CompactionState::kRefused
                                                : CompactionState::kFailed,
-                  MessageOf(table::WithRepair(result.status(), row_.name, row_.partition)));
+                  DescribeFailure(result.status(), row_, request));
   }
   if (result->plan.outcome == compact::PlanOutcome::kNothing) {
     return GiveUp(CompactionState::kRefused, result->plan.because, !result->plan.held_back);

@@ -57,7 +57,8 @@ absl::StatusOr<std::shared_ptr<const orc::Tail>> ReadFileTail(
   if (!is_orc) {
     return MakeError(ErrorReason::kNotSupported,
                      fmt::format("{} is not an ORC file: full-ACID tables hold only ORC. For "
-                                 "another kind of table, give its DDL with --ddl",
+                                 "another kind of table, give its DDL with --ddl; otherwise the "
+                                 "file does not belong there",
                                  Printable(path)),
                      {{"path", path}, {"what", "format"}});
   }

@@ -310,7 +310,7 @@ class PartitionRepair {
     const std::string path = table::UnreadableFile(dir_, refusal).path;
     if (path.empty() || !after_.Has(path)) return refusal;
     const bool holds_rows = IsCommitted(path);
-    after_.SetAside(path, "Skep refuses it: " + MessageOf(refusal));
+    after_.SetAside(path, holds_rows ? "it cannot be read" : "it does not belong to the table");
     // The loss of a recorded file shows when the checks run again.
     if (holds_rows && table::FilesUnder(record_.files, path).empty()) after_.Lose(path);
     return absl::OkStatus();

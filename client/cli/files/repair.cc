@@ -15,6 +15,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/cli/output/progress_line.h"
+#include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/remedy.h"
@@ -124,12 +125,16 @@ class RepairCommandRun {
     return Printable(path.empty() ? "." : path);
   }
 
-  static std::string LineOf(const RepairStep& step) {
-    return fmt::format("  {:<9}  {}{}{}\n",
-                       NameOfAction(step.action),
-                       PathOf(step),
-                       step.source.empty() ? ": " : " from ",
-                       Printable(step.source + step.reason));
+  // Empty for the marker files that come with a data file.
+  static std::string LineOf(const RepairPlan& plan, const RepairStep& step) {
+    std::string detail = step.reason;
+    if (step.action == RepairAction::kPutBack) {
+      if (acid::IsMarkerFile(fs::BaseName(step.path))) return "";
+      const std::string place = step.source.substr(0, step.source.size() - step.path.size() - 1);
+      detail = "from " + (fs::IsInside(plan.table.location, place) ? "the trash" : place);
+    }
+    return fmt::format(
+        "  {:<9}  {}: {}\n", NameOfAction(step.action), PathOf(step), Printable(detail));
   }
 
   // By how the answer names them.
@@ -144,7 +149,7 @@ class RepairCommandRun {
 
   absl::Status AskForOutcomes(const RepairPlan& plan) {
     for (const auto& [name, steps] : QuestionsOf(plan)) {
-      for (const RepairStep& step : steps) run_.io().err << LineOf(step);
+      for (const RepairStep& step : steps) run_.io().err << LineOf(plan, step);
       SKEP_ASSIGN_OR_RETURN(const Answer answer,
                             Confirm(run_,
                                     "Were these committed? With yes they become part of the table, "
@@ -160,7 +165,7 @@ class RepairCommandRun {
     std::string text =
         fmt::format("Plan for {}, in {}:\n", target_.ToString(), Printable(plan.table.location));
     for (const RepairStep& step : plan.steps) {
-      text += LineOf(step);
+      text += LineOf(plan, step);
       steps_.push_back({{"action", NameOfAction(step.action)},
                         {"partition", Printable(step.partition)},
                         {"path", Printable(step.path)},

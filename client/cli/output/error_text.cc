@@ -35,7 +35,9 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kCorruptFile:
       return "Nothing was changed. Restore the file from a backup or a replica.";
     case ErrorReason::kMalformedDirectory:
-      return "Nothing was changed.";
+      return "Nothing was changed. `skepctl repair` mends a registered table; in any other, "
+             "restore "
+             "missing files, and take out those that do not belong.";
     case ErrorReason::kInternal:
       return "This is a bug in Skep. Please report it with this line.";
     default:

@@ -25,11 +25,13 @@
 #include "storage/model/remedy.h"
 #include "storage/model/replica_source.h"
 #include "storage/table/inspect/faulty_indexes.h"
+#include "storage/table/partition_walk.h"
 
 namespace skep::cli {
 namespace {
 
 using std::chrono::minutes;
+using Directories = v1::ListDirectoriesResponse;
 
 struct Finding {
   std::string check;
@@ -84,7 +86,8 @@ class Examination {
     const std::vector<Finding> own = std::exchange(findings_, {});
     for (const auto& one : health->findings()) {
       if (one.area() != "files" || !damaged_.contains(one.table()))
-        Add(one.area(), one.problem(), one.remedy());
+        findings_.push_back(
+            {one.area(), one.problem(), one.remedy(), one.severity(), one.command()});
     }
     findings_.insert(findings_.end(), own.begin(), own.end());
     return absl::OkStatus();
@@ -147,7 +150,8 @@ class Examination {
 
   absl::Status CheckFiles(const v1::Table& table) {
     constexpr int kProblemsPerTable = 5;
-    if (table.kind() == v1::TABLE_KIND_EXTERNAL) return absl::OkStatus();
+    if (table.kind() == v1::TABLE_KIND_EXTERNAL || table.location().empty())
+      return absl::OkStatus();
     const TableName name{table.name().database(), table.name().table()};
     const auto reply = CheckPartitions(table);
     // The server reports a table that this, its first use, has suspended.
@@ -180,22 +184,42 @@ class Examination {
                            "critical",
                            RepairCommand(name)});
     }
-    if (const absl::Status checked = problems.empty() ? CheckRowIndexes(table) : absl::OkStatus();
-        !checked.ok())
+    if (!problems.empty()) return absl::OkStatus();
+    v1::ListDirectoriesRequest list;
+    *list.mutable_table() = table.name();
+    const auto listed = patient_->Call(std::move(list));
+    const absl::Status checked = listed.ok() ? CheckRowIndexes(table, *listed) : listed.status();
+    if (!checked.ok())
       run_.Warn("the row indexes of " + name.ToString() +
                 " were not checked: " + MessageOf(checked));
-    return CheckErasure(table);
+    if (listed.ok()) NoteStrays(table, *listed);
+    return CheckErasure(table, listed.value_or(Directories()));
   }
 
-  absl::Status CheckRowIndexes(const v1::Table& table) {
+  // Readers only warn of them.
+  void NoteStrays(const v1::Table& table, const Directories& listed) {
+    const auto is_stray = [](const Directories::Directory& entry) {
+      const bool is_partition = entry.role() == Directories::ROLE_FOREIGN &&
+                                table::IsPartitionEntry({entry.name(), fs::EntryKind::kDirectory});
+      return entry.bytes() > 0 && (entry.stray() || is_partition);
+    };
+    const auto first = std::ranges::find_if(listed.directories(), is_stray);
+    if (first == listed.directories().end() || table.properties().contains(kReplicaProperty))
+      return;
+    progress_.Clear();
+    run_.Say(
+        fmt::format("note: {} is not read; see `{} --strays --dry-run`",
+                    Printable(fs::JoinPath(PartitionDirectory(table.location(), first->partition()),
+                                           first->name())),
+                    RepairCommand({table.name().database(), table.name().table()})));
+  }
+
+  absl::Status CheckRowIndexes(const v1::Table& table, const Directories& listed) {
     if (table.format() != v1::FILE_FORMAT_ORC ||
         (table.kind() != v1::TABLE_KIND_FULL_ACID && table.kind() != v1::TABLE_KIND_INSERT_ONLY))
       return absl::OkStatus();
-    v1::ListDirectoriesRequest list;
-    *list.mutable_table() = table.name();
-    SKEP_ASSIGN_OR_RETURN(const auto listed, run_.Call(std::move(list)));
     for (const auto& entry : listed.directories()) {
-      if (entry.role() != v1::ListDirectoriesResponse::ROLE_LIVE) continue;
+      if (entry.role() != Directories::ROLE_LIVE) continue;
       const std::string dir = PartitionDirectory(table.location(), entry.partition());
       SKEP_ASSIGN_OR_RETURN(const auto paths,
                             table::FindFaultyIndexes(run_.io().fs, dir, {entry.name()}));
@@ -213,7 +237,7 @@ class Examination {
   }
 
   // What keeps deleted rows for longer than skep.erase.within, until the operator acts.
-  absl::Status CheckErasure(const v1::Table& table) {
+  absl::Status CheckErasure(const v1::Table& table, const Directories& listed) {
     const Properties properties(table.properties().begin(), table.properties().end());
     if (!Retention::Of(properties, {}).erasure_step) return absl::OkStatus();
     const auto add = [&](const std::string& problem, const std::string& remedy) {
@@ -221,9 +245,6 @@ class Examination {
           TableOf(table.name()) + " cannot keep its skep.erase.within: " + problem,
           remedy);
     };
-    v1::ListDirectoriesRequest list;
-    *list.mutable_table() = table.name();
-    SKEP_ASSIGN_OR_RETURN(const auto listed, run_.Call(std::move(list)));
     for (const auto& entry : listed.directories()) {
       if (!entry.stray() || entry.bytes() == 0) continue;
       add(fs::JoinPath(PartitionDirectory(table.location(), entry.partition()), entry.name()) +

@@ -349,7 +349,9 @@ absl::Status AskReader(fs::FileSystem& fs,
   const absl::Status refusal =
       compact::OpenAsReader(fs, dir, view.write_ids, VisibilityOf(table, view.txns), options)
           .status();
-  if (!table::IsDamage(refusal)) return refusal;
+  // A file that is gone may be the work of the cleaner, like any other problem.
+  if (!table::IsDamage(refusal) && ReasonOf(refusal) != ErrorReason::kNotEnoughHistory)
+    return refusal;
   audit.problems.push_back(table::UnreadableFile(dir, refusal));
   audit.update.damage = audit.problems.front().ToStatus(dir, table.name, record.partition);
   return absl::OkStatus();

@@ -382,6 +382,7 @@ void Sweeper::Record(const IdSet& expired) {
   AskStatus(
       [table = current_.target.id,
        listed = current_.target.location,
+       began = visits_[current_.target.id].began,
        condition = current_.condition,
        is_judged = current_.lists_all || current_.condition.is_suspended(),
        checks = std::exchange(current_.checks, {}),
@@ -389,7 +390,9 @@ void Sweeper::Record(const IdSet& expired) {
         // The old directory of a table that has moved says nothing about the new one.
         const TableRow* const row = state.catalog().FindTable(table);
         if (row != nullptr && row->location != listed) return absl::OkStatus();
-        if (is_judged) state.files().NoteListed(table, condition, now);
+        // A later listing, as after a repair, knows better.
+        if (is_judged && state.files().ListedAt(table) <= began)
+          state.files().NoteListed(table, condition, now);
         for (const state::FileCheck& check : checks) state.files().NoteFileCheck(check, now, unit);
         state.files().ForgetAbortedWriteIds(table, part, unit);
         return absl::OkStatus();
