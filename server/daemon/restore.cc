@@ -15,6 +15,7 @@
 #include "server/state/state.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/trash/set_aside.h"
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/meta/archive/known_state.h"
@@ -131,18 +132,18 @@ std::string Lines(const std::vector<std::string>& lines) {
   return lines.empty() ? "" : JoinText(lines, "\n") + "\n";
 }
 
-// Changes `known` into the state to install, and returns the report.
-absl::StatusOr<std::string> FitToFiles(fs::FileSystem& files,
-                                       const StoredState& backup,
-                                       duties::ReconcileOptions reconcile,
-                                       meta::KnownState& known) {
+// Changes `known` into the state to install.
+absl::StatusOr<duties::Reconciliation> FitToFiles(fs::FileSystem& files,
+                                                  const StoredState& backup,
+                                                  duties::ReconcileOptions reconcile,
+                                                  meta::KnownState& known) {
   reconcile.complete = known.doubt.empty();
   reconcile.known_until = known.time;
   if (!reconcile.complete)
     fmt::print(
         stderr, "skepd: the previous store cannot say which writes committed: {}\n", known.doubt);
   StoredState& state = known.copy.state;
-  const auto result = duties::Reconcile(files, state, backup, reconcile);
+  auto result = duties::Reconcile(files, state, backup, reconcile);
   if (!result.ok()) {
     fmt::print(stderr, "{}", Lines(known.report));  // a better source may spare the questions
     return result.status();
@@ -150,7 +151,7 @@ absl::StatusOr<std::string> FitToFiles(fs::FileSystem& files,
   ApplyEffects(state, result->effects);
   SKEP_RETURN_IF_ERROR(meta::RequireSound(state));
   SKEP_RETURN_IF_ERROR(ForgetDroppedTables(state, reconcile.now));
-  return Lines(known.report) + Lines(result->report);
+  return result;
 }
 
 // Returns the report.
@@ -173,8 +174,15 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   SKEP_ASSIGN_OR_RETURN(meta::KnownState known, meta::FindKnownState(sources, backup, *restore));
   SKEP_RETURN_IF_ERROR(CheckWarehouse(files, known.copy.state, settings.warehouse.roots));
   SKEP_RETURN_IF_ERROR(RepeatMoves(files, options.moved, reconcile, known));
-  SKEP_ASSIGN_OR_RETURN(std::string report, FitToFiles(files, backup.state, reconcile, known));
+  SKEP_ASSIGN_OR_RETURN(const auto fitted, FitToFiles(files, backup.state, reconcile, known));
+  std::string report = Lines(known.report) + Lines(fitted.report);
   if (options.dry_run) return report;
+  // First, because a restore that is run again after the installation does not look for them.
+  for (const auto& [dir, name] : fitted.stale) {
+    const absl::Status moved = compact::SetAside(files, dir, name, reconcile.now);
+    if (!moved.ok())
+      report += "warning: a stale file stays in its table: " + MessageOf(moved) + "\n";
+  }
   return restore->Install(known.copy, std::move(report));
 }
 

@@ -529,6 +529,68 @@ class RestoreTest(RestoreCase):
         self.accept()
         self.assertEqual(self.ids(), [1])
 
+    def test_stale_files_in_a_reused_copy_are_set_aside(self):
+        copy = self.home / "reused"
+
+        def update_copy():
+            shutil.copytree(self.directory().parent, copy, dirs_exist_ok=True)
+
+        self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (2, 1);"
+                 "CREATE TABLE purged (k int); INSERT INTO purged VALUES (-1); CREATE TABLE streamed (k int)")
+        self.compact(f"{self.database}.t/p=1", "minor")
+        self.ctl("ingest", f"{self.database}.streamed", "--commit-every", 1, "--batch-size", 2, stdin="k\n1\n2\n")
+        update_copy()
+        self.sql("DELETE FROM t WHERE k = 2; INSERT INTO t VALUES (3, 1); DROP TABLE purged")
+        self.compact(f"{self.database}.t/p=1", "major")
+        self.sql("INSERT INTO t VALUES (4, 1)")
+        self.compact(f"{self.database}.t/p=1", "major")
+        wait_for(lambda: self.status()["pendingPurgeCount"] == "0", "the purge")
+        self.sql("CREATE TABLE purged (k int); INSERT INTO purged VALUES (5)")
+        backup = self.backup()
+        self.sql("INSERT INTO t VALUES (6, 1), (7, 2)")
+        self.lose_store()
+        stale = [*copy.glob("t/p=1/delta_*"), *copy.glob("purged/delta_*")]
+        (batch,) = copy.glob("streamed/delta_*/bucket_00000")
+        stale.append(batch.with_name("bucket_00000_flush_length"))
+        stale[-1].write_bytes(bytes(8))
+        stale.append(Path(shutil.copy(batch, copy / "purged/000000_0")))
+        shutil.copytree(copy, self.directory().parent, dirs_exist_ok=True)
+        stale = [self.directory().parent / path.relative_to(copy) for path in stale]
+
+        self.assertEqual(self.try_restore(backup, "--committed", "all", "--dry-run").stdout.count("is set aside"), 4)
+        self.assertTrue(all(path.exists() for path in stale))
+        report = self.restore(backup, "--committed", "all")
+        for path in stale:
+            self.assertIn(f"{path} is not in the record", report)
+            self.assertEqual(len(list(self.directory().parent.glob(f"**/.skep-trash/set-aside/**/{path.name}"))), 1)
+        self.accept()
+        self.assertEqual([self.ids(name) for name in ("t", "purged", "streamed")], [[1, 3, 4, 6, 7], [5], [1, 2]])
+
+    def test_stale_files_stay_if_they_may_be_the_last_copy(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        copy = shutil.copytree(self.directory(), self.home / "inputs")
+        self.compact(f"{self.database}.t", "major")
+        backup = self.backup()
+        self.lose_store()
+        shutil.rmtree(self.directory())
+        copy.rename(self.directory())
+        self.assertIn(f"run `skepctl repair {self.database}.t`", self.restore(backup))
+        self.accept()
+        self.assertEqual(len(self.directories()), 2)
+        self.assertEqual(self.ids(), [1, 2])
+
+    def test_later_outputs_with_hive_3_names_are_not_stale(self):
+        for kind in ("minor", "major"):
+            self.sql(f"CREATE TABLE {kind} (k int) TBLPROPERTIES ('skep.compaction.naming'='hive3');"
+                     f"INSERT INTO {kind} VALUES (1); INSERT INTO {kind} VALUES (2)")
+        backup = self.backup()
+        for kind in ("minor", "major"):
+            self.compact(f"{self.database}.{kind}", kind)
+        self.lose_store()
+        self.assertNotIn("not in the record", self.restore(backup))
+        self.accept()
+        self.assertEqual((self.ids("minor"), self.ids("major")), ([1, 2], [1, 2]))
+
     def test_created_and_dropped_tables_are_reported(self):
         self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
         backup = self.backup()

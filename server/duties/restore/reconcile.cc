@@ -12,6 +12,7 @@
 #include "server/duties/restore/reconcile_definitions.h"
 #include "server/duties/restore/reconcile_evidence.h"
 #include "server/duties/restore/reconcile_outcomes.h"
+#include "server/duties/restore/reconcile_record.h"
 #include "server/duties/restore/reconcile_strays.h"
 #include "server/duties/table_move.h"
 #include "server/state/hive/delegation_tokens.h"
@@ -22,6 +23,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/history/table_history.h"
 #include "storage/model/ownership.h"
+#include "storage/model/remedy.h"
 #include "storage/model/stream_positions.h"
 #include "storage/table/record/recorded_files.h"
 
@@ -275,21 +277,30 @@ class Reconciler {
     const bool has_declarations = options_.committed.ids.contains(table.name) ||
                                   options_.aborted.ids.contains(table.name) ||
                                   !evidence.unclear_rebalances.empty();
+    std::set<StaleFile> stale;
     if (!complete_ || has_declarations) {
-      ReconcileFiles(table, evidence.reopened.write_ids.Intersect(aborted));
+      stale = ReconcileFiles(table, evidence, outcomes);
       HoldStreams(table, evidence, aborted);
     }
     if (!complete_) {
-      ReportLostDirectories(table, evidence, aborted);
+      // Where files are lost, the others may be the last copy of their rows, or another table's.
+      const bool is_whole = !ReportLostDirectories(table, evidence, aborted, stale) &&
+                            evidence.missing_partitions.empty();
+      for (const StaleFile& file : stale) {
+        if (is_whole) result_.stale.push_back(file);
+        Report(table.name,
+               fs::JoinPath(file.dir, file.name) + " is not in the record of files" +
+                   (is_whole ? ", so it is set aside in .skep-trash/set-aside"
+                             : "; run `" + RepairCommand(table.name) + "`"));
+      }
       ReconcileSchema(table, evidence, aborted);
     }
     ReconcileHistory(table, evidence, aborted);
     if (table.uncommitted()) EndCreation(table, aborted);
     // Otherwise the ids that are skipped would make an empty table look like an unmounted one.
-    const bool was_known =
-        known_.tables.at(table.id).files_recorded || table.next_write_id == table.first_write_id;
+    const bool is_unwritten = table.next_write_id == table.first_write_id;
     table.next_write_id = WriteId(outcomes.next_write_id);
-    if (was_known && !std::exchange(table.files_recorded, true))
+    if (is_unwritten && !std::exchange(table.files_recorded, true))
       Add(Put<UnrecordedRow>{{table.id, "", WriteId(0), WriteId(outcomes.next_write_id - 1)}});
     Add(Put<TableChangeRow>{{table.id, counters_.seq, counters_.seq}});
     Add(Put<TableRow>{std::move(table)});
@@ -331,9 +342,11 @@ class Reconciler {
   }
 
   // Keeps the record, so that lost files are still noticed. The sweeper adds the directories that
-  // were written since.
-  void ReconcileFiles(TableRow& table, const IdSet& overridden) {
-    table.files_recorded = false;
+  // were written since. Returns what is neither.
+  std::set<StaleFile> ReconcileFiles(const TableRow& table,
+                                     const TableEvidence& evidence,
+                                     const Outcomes& outcomes) {
+    const IdSet overridden = evidence.reopened.write_ids.Intersect(outcomes.aborted);
     ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
       const auto dir = acid::ParseDirName(table::DirectoryOfFile(path)).value_or(std::nullopt);
       if (dir && (overridden.CountWithin(dir->min_write_id, dir->max_write_id) > 0 ||
@@ -341,11 +354,24 @@ class Reconciler {
         Add(EraseFile{table.id, partition, path});
       }
     });
+    if (!table.files_recorded) return {};
+    IdSet later =
+        evidence.undecided.With(AbortedWriteIdsOf(known_, table.id).Without(outcomes.aborted));
+    later.RemoveAbove(outcomes.next_write_id - 1);
+    const RecordGaps gaps = FindRecordGaps(fs_, known_, table, evidence, later, outcomes.aborted);
+    for (const auto& [partition, ids] : gaps.unrecorded) {
+      if (ids.empty()) continue;
+      const WriteId first(ids.intervals().front().first), last(ids.intervals().back().last);
+      Add(Put<UnrecordedRow>{{table.id, partition, first, last}});
+    }
+    return {gaps.stale.begin(), gaps.stale.end()};
   }
 
-  void ReportLostDirectories(const TableRow& table,
+  // Returns whether there are any.
+  bool ReportLostDirectories(const TableRow& table,
                              const TableEvidence& evidence,
-                             const IdSet& aborted) {
+                             const IdSet& aborted,
+                             const std::set<StaleFile>& stale) {
     std::set<std::string> lost;
     std::set<std::pair<std::string, std::string>> searched;  // partition, directory
     ForEachRecordedFile(known_, table.id, [&](const auto& partition, const auto& path) {
@@ -354,18 +380,20 @@ class Reconciler {
       const auto found = evidence.survey.find(partition);
       const auto dir = acid::ParseDirName(name).value_or(std::nullopt);
       if (found == evidence.survey.end() || !dir || !HasCommittedWrite(*dir, aborted)) return;
+      const std::string parent = PartitionDirectory(table.location, partition);
       const auto holds_its_rows = [&](const acid::AcidDir& listed) {
-        return acid::Covers(listed.name, *dir);
+        return acid::Covers(listed.name, *dir) && !stale.contains({parent, listed.name.name});
       };
       if (std::ranges::none_of(found->second.listing.dirs, holds_its_rows))
-        lost.insert(fs::JoinPath(PartitionDirectory(table.location, partition), dir->name));
+        lost.insert(fs::JoinPath(parent, dir->name));
     });
-    if (lost.empty()) return;
+    if (lost.empty()) return false;
     Report(table.name,
            *lost.begin() +
                (lost.size() > 1 ? fmt::format(" and {} more are", lost.size() - 1) : " is") +
                " missing, so reads are refused; if the table was dropped and created again, drop "
                "it with `skepctl drop table`, which keeps the files, and register it");
+    return true;
   }
 
   void ReconcileSchema(TableRow& table, const TableEvidence& evidence, const IdSet& aborted) {

@@ -18,9 +18,17 @@
 
 namespace skep::duties {
 
+// What the record shows not to belong to its table, although its write id counts as committed.
+struct StaleFile {
+  std::string dir;   // of the table or partition
+  std::string name;  // of a base, delta or file, relative to that
+  friend auto operator<=>(const StaleFile&, const StaleFile&) = default;
+};
+
 struct Reconciliation {
   Effects effects;                  // one write batch
   std::vector<std::string> report;  // lines for the operator
+  std::vector<StaleFile> stale;     // to be set aside
 };
 
 // The writes to which the operator gives one outcome. Ids override what is known; `tables` and
