@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/files/files.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
@@ -198,6 +199,7 @@ absl::StatusOr<CompactionFacts> ReadCompactionFacts(const state::State& state,
                                                     const std::string& partition) {
   CompactionFacts facts;
   SKEP_ASSIGN_OR_RETURN(facts.table, ReadTableFacts(state, name, partition));
+  facts.damaged = state.files().DamagedPartitions(facts.table.table.id);
   for (const std::string& one : facts.table.partitions) {
     state::ListCompactions of_object;
     of_object.table = name;
@@ -219,8 +221,8 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
   for (size_t i = 0; i < facts.table.partitions.size(); ++i) {
     CompactionEntry entry;
     entry.partition = facts.table.partitions[i];
-    if (const auto obstacle =
-            FindObstacle(table, entry.partition, facts.of_partition[i], rules, now)) {
+    if (const auto obstacle = FindObstacle(
+            table, entry.partition, facts.of_partition[i], rules, now, facts.damaged)) {
       entry.blocked_by =
           UnderWay(facts.of_partition[i], facts.locked_by[i], at_work).value_or(obstacle->reason);
     }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,7 @@ struct CompactionFacts {
   std::vector<std::vector<CompactionRow>> of_partition;
   // Of each: who has locked it so that no worker can begin, as a clause; empty: nobody.
   std::vector<std::string> locked_by;
+  std::set<std::string> damaged = {};  // partitions
 };
 absl::StatusOr<CompactionFacts> ReadCompactionFacts(const state::State& state,
                                                     const TableName& name,

@@ -84,6 +84,7 @@ void Initiator::NextCandidate() {
         of_object.partition = candidate.second;
         of_object.limit = kHistoryLimit;
         facts.of_object = state.compactions().List(of_object);
+        facts.damaged = state.files().DamagedPartitions(candidate.first);
         return facts;
       },
       [this, candidate](absl::StatusOr<Facts> facts) {
@@ -101,9 +102,10 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   const TableRow& table = facts.view.table;
   const std::string& partition = candidate.second;
   const std::optional<Obstacle> obstacle =
-      FindObstacle(table, partition, facts.of_object, options_.rules, clock_.Now());
+      FindObstacle(table, partition, facts.of_object, options_.rules, clock_.Now(), facts.damaged);
   if (obstacle) {
     if (obstacle->until) PutOff(candidate, *obstacle->until);
+    if (facts.damaged.contains(partition)) PutOff(candidate, clock_.Now());  // a repair is no write
     if (LogEnabled(LogLevel::kDebug)) {
       Log(LogLevel::kDebug,
           "initiator.skip",

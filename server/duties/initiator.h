@@ -49,6 +49,7 @@ class Initiator final : public Duty {
     bool unchecked = false;  // the table, since the start
     state::TableView view;
     std::vector<CompactionRow> of_object;
+    std::set<std::string> damaged;  // partitions
   };
 
   void Pass() override;

@@ -12,6 +12,7 @@
 #include "storage/compact/checks/trino_misreads.h"
 #include "storage/compact/sizes.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 #include "storage/model/ownership.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -19,11 +20,22 @@
 namespace skep::duties {
 namespace {
 
+// Whether the cause of a failure may have ended by now. Only another attempt can tell.
+bool MayHavePassed(const CompactionRow& failed, bool is_damaged) {
+  using enum ErrorReason;
+  const ErrorReason reason = ParseReasonName(failed.error_reason).value_or(kUnspecified);
+  if (reason == kCorruptFile || reason == kMalformedDirectory) return !is_damaged;
+  return reason == kStorageUnwritable || reason == kStorageUnreadable ||
+         reason == kTableAheadOfStore;
+}
+
 // IN-6: the newest finished ones have all failed.
 std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object,
+                                        bool is_damaged,
                                         const InitiatorRules& rules,
                                         Timestamp now) {
   int64_t failed = 0;
+  int64_t passing = 0;
   const CompactionRow* latest = nullptr;
   for (auto it = of_object.rbegin(); it != of_object.rend() && failed < rules.failed_threshold;
        ++it) {
@@ -31,15 +43,17 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
     const bool merged = it->state == CompactionState::kSucceeded ||
                         it->state == CompactionState::kReadyForCleaning ||
                         !it->published_seq.is_none();
-    if (merged) return std::nullopt;
+    if (merged) break;
     if (it->state != CompactionState::kFailed) continue;
     if (latest == nullptr) latest = &*it;
-    ++failed;
+    ++(MayHavePassed(*it, is_damaged) ? passing : failed);
   }
   if (latest == nullptr) return std::nullopt;
-  if (failed < rules.failed_threshold) {
-    const Timestamp retry =
-        latest->end_time + Backoff(failed - 1, rules.failed_backoff, 256 * rules.failed_backoff);
+  if (failed < rules.failed_threshold || MayHavePassed(*latest, is_damaged)) {
+    auto pause = Backoff(failed + passing - 1, rules.failed_backoff, 256 * rules.failed_backoff);
+    // These attempts do not end, and each may fill the disk again.
+    if (passing > 1) pause = std::max(pause, 10 * (latest->end_time - latest->start_time));
+    const Timestamp retry = latest->end_time + pause;
     if (now >= retry) return std::nullopt;
     return Obstacle{fmt::format("compaction {} failed; the next attempt is at {}",
                                 latest->id.value(),
@@ -58,6 +72,7 @@ std::optional<Obstacle> TooManyFailures(std::span<const CompactionRow> of_object
     obstacle.reason +=
         fmt::format("; it will be retried at {} or on request", FormatRfc3339(*obstacle.until));
   }
+  if (is_damaged) obstacle.reason += "; a repair of its files ends the wait";
   return obstacle;
 }
 
@@ -121,7 +136,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      const std::string& partition,
                                      std::span<const CompactionRow> of_object,
                                      const InitiatorRules& rules,
-                                     Timestamp now) {
+                                     Timestamp now,
+                                     const std::set<std::string>& damaged_partitions) {
   if (table.kind == TableKind::kView) return Obstacle{"it is a view", {}};
   if (!IsTransactional(table.kind)) return Obstacle{"the table is external", {}};
   if (!Ownership(table).may_write())
@@ -134,7 +150,9 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
           fmt::format("compaction {} is {}", row.id.value(), CompactionStateName(row.state)), now};
     }
   }
-  if (std::optional<Obstacle> obstacle = TooManyFailures(of_object, rules, now)) return obstacle;
+  if (auto obstacle =
+          TooManyFailures(of_object, damaged_partitions.contains(partition), rules, now))
+    return obstacle;
   if (compact::AutoCompactionIsOff(table.properties)) {
     return Obstacle{"the table has NO_AUTO_COMPACTION=true", {}};
   }

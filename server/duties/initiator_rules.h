@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -25,7 +26,8 @@ namespace skep::duties {
 struct InitiatorRules {
   compact::Thresholds thresholds;  // where the table's properties say nothing
   // After so many failed compactions in a row an object is left alone, until `failed_retry` has
-  // passed since the latest of them was enqueued (IN-6); zero: for good.
+  // passed since the latest of them was enqueued (IN-6); zero: for good. Failures of the storage
+  // do not count, nor those of files that are no longer known to be damaged.
   int64_t failed_threshold = 2;
   std::chrono::milliseconds failed_retry = std::chrono::hours(24 * 7);
   // Below that threshold, the wait before a failed compaction is retried. Doubles with each
@@ -50,7 +52,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      const std::string& partition,
                                      std::span<const CompactionRow> of_object,
                                      const InitiatorRules& rules,
-                                     Timestamp now);
+                                     Timestamp now,
+                                     const std::set<std::string>& damaged_partitions = {});
 
 // The newest compaction that ran, if it is a major or minor one that failed before publishing.
 const CompactionRow* FindRetry(std::span<const CompactionRow> of_object);

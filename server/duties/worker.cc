@@ -197,6 +197,7 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
     if (const absl::Status verified = VerifyFiles(fs_, claimed); damaged_) refusal_ = verified;
     if (!damaged_) BlameContents(claimed, result.status());
   }
+  failure_ = ReasonOf(refusal_.ok() ? result.status() : refusal_);
   if (!refusal_.ok()) return GiveUp(CompactionState::kFailed, MessageOf(refusal_));
   Conclude(result, request);
 }
@@ -301,9 +302,16 @@ void Worker::GiveUp(CompactionState state, const std::string& message, bool noth
     if (IsClaimLost(status)) return Finish(absl::OkStatus(), PassResult::Next::kRest);
     Finish(status, PassResult::Next::kGoOn);
   };
-  queue_.Fail(
-      {row_.id, row_.claim, state, message, nothing_to_do, damaged_, damaged_file_, needs_write_id_},
-      OnExecutor(executor_, finish));
+  queue_.Fail({row_.id,
+               row_.claim,
+               state,
+               message,
+               nothing_to_do,
+               damaged_,
+               damaged_file_,
+               needs_write_id_,
+               failure_},
+              OnExecutor(executor_, finish));
 }
 
 void Worker::Finish(absl::Status status, PassResult::Next next) {

@@ -88,6 +88,7 @@ class Worker {
   bool damaged_ = false;  // the directory differs from the claim's record
   std::string damaged_file_;  // an input whose contents are wrong
   bool needs_write_id_ = false;
+  ErrorReason failure_ = ErrorReason::kUnspecified;
   state::PublishCompaction publication_;
   std::vector<std::string> unpublished_;  // paths that are invisible until the publication
   std::shared_ptr<ClaimWatch> watch_;

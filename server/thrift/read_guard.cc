@@ -13,6 +13,7 @@
 #include "server/duties/initiator_rules.h"
 #include "server/duties/table_facts.h"
 #include "server/state/compaction/compactions.h"
+#include "server/state/files/files.h"
 #include "server/thrift/misread_definitions.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -275,7 +276,8 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
         const bool under_way = std::ranges::any_of(rows, [](const CompactionRow& row) {
           return row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking;
         });
-        if (const auto obstacle = duties::FindObstacle(table, partition, rows, {}, now.wall);
+        if (const auto obstacle = duties::FindObstacle(
+                table, partition, rows, {}, now.wall, state.files().DamagedPartitions(table.id));
             obstacle && !under_way) {
           return absl::FailedPreconditionError(obstacle->reason);
         }

@@ -320,6 +320,7 @@ void Columns(Io& io, Row& row) {
     io("nothing_to_do", row.nothing_to_do);
   }
   if (Since(io, 13)) io("properties", row.properties);
+  if (Since(io, 17)) io("error_reason", row.error_reason);
 }
 
 template <class Io, RowOf<RequestRow> Row>

@@ -342,8 +342,9 @@ struct CompactionRow {
   std::string pool;     // of workers; empty: the default pool
   int32_t buckets = 0;  // files that a rebalance writes; 0: as many as there are
   CompactionBytes bytes;
-  bool nothing_to_do = false;  // the worker found nothing to merge
-  Properties properties = {};  // for its output, in place of the table's
+  bool nothing_to_do = false;     // the worker found nothing to merge
+  Properties properties = {};     // for its output, in place of the table's
+  std::string error_reason = {};  // the ReasonName of a failure, if the worker gave one
   friend bool operator==(const CompactionRow&, const CompactionRow&) = default;
 };
 

@@ -195,6 +195,7 @@ CompactionRow RandomEffects::Compaction() {
   row.buckets = static_cast<int32_t>(Below(9));
   row.bytes = {Below(1'000'000'000'000), Below(1'000), Below(1'000)};
   row.nothing_to_do = Coin();
+  row.error_reason = Text();
   row.properties = SomeProperties();
   return row;
 }

@@ -116,6 +116,7 @@ void RemoteQueue::Fail(const state::FinishCompaction& command, Done done) {
   request.set_damaged(command.damaged);
   request.set_damaged_file(command.damaged_file);
   request.set_needs_write_id(command.needs_write_id);
+  request.set_error_reason(std::string(ReasonName(command.reason)));
   v1::FailCompactionResponse response;
   done(CallServer(*connection_, "WorkerService/FailCompaction", request, &response));
 }

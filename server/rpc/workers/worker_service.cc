@@ -97,7 +97,8 @@ class WorkerHandlers {
                  .nothing_to_do = request.nothing_to_do(),
                  .damaged = request.damaged(),
                  .damaged_file = request.damaged_file(),
-                 .needs_write_id = request.needs_write_id()},
+                 .needs_write_id = request.needs_write_id(),
+                 .reason = ParseReasonName(request.error_reason()).value_or(ErrorReason())},
                 Acknowledge<v1::FailCompactionResponse>(context));
     return absl::OkStatus();
   }

@@ -339,8 +339,10 @@ absl::Status Compactions::Finish(const FinishCompaction& command, Now now, Unit&
     s.SetDamagedFile({row.table, row.partition, command.damaged_file, {}}, now, unit);
   }
   // Brings the initiator back without a new write.
-  if (command.state == CompactionState::kFailed)
+  if (command.state == CompactionState::kFailed) {
     s.changes.Record(row.table, row.partition, unit.seq());
+    if (command.reason != ErrorReason::kUnspecified) row.error_reason = ReasonName(command.reason);
+  }
   if (command.state == CompactionState::kInitiated) {
     Unclaim(row, command.message);
     s.queue.Save(std::move(row), unit);

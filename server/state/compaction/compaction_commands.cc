@@ -72,7 +72,13 @@ absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction&
   SKEP_RETURN_IF_ERROR(CheckCompactionRequest(s, *table, partition, command));
   const std::vector<CompactionRow> others = s.queue.OfObject(table->id, partition);
   const WriteId high = s.write_ids.CompactorHigh(table->id, table->next_write_id);
-  if (const CompactionRow* other = FindDuplicate(others, command.type, high)) {
+  const CompactionRow* const other = FindDuplicate(others, command.type, high);
+  if (other != nullptr && other->clean_attempts > 0) {
+    // Its error may be out of date, and its output gone. The new one cleans for both.
+    s.FinishRow(*other, CompactionState::kFailed, now, unit);
+    return Enqueue(command, now, unit);
+  }
+  if (other != nullptr) {
     return EnqueuedCompaction{other->id,
                               false,
                               other->state,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/state/state.h"
+#include "storage/model/errors.h"
 
 namespace skep::state {
 
@@ -86,6 +87,7 @@ struct FinishCompaction {  // failed, or refused because there is nothing to do
   // With kRefused: the output has no name until the table has a later write id. If it can, the
   // server commits an empty one and queues the request again.
   bool needs_write_id = false;
+  ErrorReason reason = ErrorReason::kUnspecified;  // with kFailed
 };
 
 // ---- cleaning ----

@@ -346,6 +346,10 @@ constexpr std::string_view kFileTimes = R"sql(
 ALTER TABLE files ADD COLUMN modified_time_ms INTEGER NOT NULL DEFAULT 0;
 )sql";
 
+constexpr std::string_view kFailureReasons = R"sql(
+ALTER TABLE compactions ADD COLUMN error_reason TEXT NOT NULL DEFAULT '';
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -363,6 +367,7 @@ constexpr MigrationStep kSteps[] = {
     {14, "the history of tables", kTableHistory},
     {15, "the notification log", kNotificationLog},
     {16, "times of followed files", kFileTimes},
+    {17, "reasons of failed compactions", kFailureReasons},
 };
 
 }  // namespace

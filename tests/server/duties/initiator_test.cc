@@ -95,6 +95,37 @@ TEST(FindObstacle, TriesAgainAfterSevenDays) {  // IN-6
   EXPECT_FALSE(FindObstacle(TableRow(), "", rows, patient, day).has_value());
 }
 
+TEST(FindObstacle, OnlyPausesAfterFailuresWhoseCauseMayHaveEnded) {  // IN-6
+  using std::chrono::minutes;
+  const struct {
+    const char* reason;
+    bool damaged;
+    minutes ran;
+    minutes wait;
+  } cases[] = {
+      {"STORAGE_UNWRITABLE", false, minutes(0), minutes(10)},
+      {"STORAGE_UNWRITABLE", false, minutes(6), minutes(66)},
+      {"STORAGE_UNREADABLE", true, minutes(0), minutes(10)},
+      {"CORRUPT_FILE", false, minutes(0), minutes(10)},
+      {"MALFORMED_DIRECTORY", false, minutes(0), minutes(10)},
+      {"CORRUPT_FILE", true, minutes(0), std::chrono::days(7)},
+      {"INTERNAL", false, minutes(0), std::chrono::days(7)},
+      {"", false, minutes(0), std::chrono::days(7)},
+  };
+  for (const auto& c : cases) {
+    SCOPED_TRACE(c.reason);
+    std::vector<CompactionRow> rows(2, Row(1, CompactionState::kFailed));
+    for (CompactionRow& row : rows) {
+      row.error_reason = c.reason;
+      row.end_time = Timestamp(c.ran);
+    }
+    const auto obstacle = FindObstacle(
+        {}, "", rows, {.failed_backoff = minutes(5)}, Timestamp(), {c.damaged ? "" : "p=1"});
+    ASSERT_TRUE(obstacle.has_value());
+    EXPECT_EQ(obstacle->until, Timestamp(c.wait));
+  }
+}
+
 TEST(FindObstacle, LeavesAloneWhatTheTableSays) {
   TableRow external;
   external.kind = TableKind::kExternal;
@@ -273,12 +304,14 @@ TEST_F(InitiatorTest, LosesNobodyWhenTheLoopIsBusy) {
 TEST_F(InitiatorTest, StopsRetryingAnObjectThatKeepsFailing) {  // IN-6
   world_.CreateTable("t");
   Insert("t", 11);
-  std::filesystem::resize_file(world_.Dir("t") + "/delta_0000002_0000002_0000/bucket_00000", 10);
+  const Worker::Options buggy{
+      .merge = [](auto&, const auto&) { return absl::InternalError("bug"); }};
   Initiator initiator(Defaults(), world_.port, world_.executor, world_.clock, world_.fs);
   initiator.Start();
   for (int i = 0; i < 5; ++i) {
     world_.executor.RunReady();
-    world_.WorkOnce();
+    Worker worker(buggy, world_.queue, world_.executor, world_.clock, world_.fs);
+    world_.RunOnce(worker);
     Insert("t", 1);
     world_.executor.Advance(std::chrono::minutes(5));
   }
