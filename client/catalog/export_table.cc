@@ -12,6 +12,7 @@
 #include "client/catalog/export_manifest.h"
 #include "client/catalog/table_spec.h"
 #include "client/session/session_impl.h"
+#include "client/table/copy_source.h"
 #include "client/table/snapshot_scan.h"
 #include "client/table/warehouse_check.h"
 #include "skep/errors.h"
@@ -167,6 +168,8 @@ class Exporter {
       expected.reset();
     }
     if (!expected && table_.format == FileFormat::kOrc) {
+      SKEP_RETURN_IF_ERROR(
+          DecodeUnverifiedStripes(fs_, {.path = file.path, .size = copied.bytes, .is_orc = true}));
       SKEP_ASSIGN_OR_RETURN(expected, table::ReadOwnContents(fs_, file.path, copied.bytes));
     } else if (!expected) {
       return table::CompareWithOwnContents(fs_, file.path, {copied.bytes, copied.crc32c});
@@ -196,11 +199,16 @@ absl::Status CopyExport(fs::FileSystem& fs,
   for (const std::string& dir : manifest.directories) SKEP_RETURN_IF_ERROR(copy.AddDirectory(dir));
   for (const ExportManifest::File& file : manifest.files) {
     const auto copied = copy.AddFile(file.path, file.path);
+    const std::string path = fs::JoinPath(from, file.path);
     if (copied.ok() ? *copied == file : !absl::IsNotFound(copied.status())) {
       SKEP_RETURN_IF_ERROR(copied.status());
+      // Releases up to 0.5.0 exported stripes without decoding them.
+      const bool is_orc = manifest.table.format == "orc" && !acid::IsHiddenName(fs::BaseName(path));
+      SKEP_RETURN_IF_ERROR(Annotate(
+          DecodeUnverifiedStripes(fs, {.path = path, .size = file.bytes, .is_orc = is_orc}),
+          "the export cannot be read; export again"));
       continue;
     }
-    const std::string path = fs::JoinPath(from, file.path);
     return MakeError(ErrorReason::kInvalidRequest,
                      Printable(path) + " is missing or was changed; copy the export again",
                      {{"path", path}});
@@ -329,11 +337,12 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
   const std::string data_dir = fs::JoinPath(directory, kExportData);
   SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
   absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };
-  SKEP_ASSIGN_OR_RETURN(const ExportManifest manifest, CopySnapshot(file_system, *scan, data_dir));
+  const absl::StatusOr<ExportManifest> manifest = CopySnapshot(file_system, *scan, data_dir);
+  SKEP_RETURN_IF_ERROR(ReportIfDamaged(session, scan->table(), manifest.status()));
   SKEP_RETURN_IF_ERROR(txn->Commit());
-  SKEP_RETURN_IF_ERROR(WriteManifest(file_system, directory, manifest));
+  SKEP_RETURN_IF_ERROR(WriteManifest(file_system, directory, *manifest));
   std::move(undo).Cancel();
-  return Summarize(manifest);
+  return Summarize(*manifest);
 }
 
 absl::Status VerifyExport(fs::FileSystem& fs,

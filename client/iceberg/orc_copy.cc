@@ -6,6 +6,7 @@
 #include <arrow/api.h>
 
 #include "client/iceberg/values.h"
+#include "client/table/copy_source.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/read/faulty_index.h"
 #include "storage/format/orc/read/reader.h"
@@ -218,6 +219,8 @@ absl::StatusOr<std::optional<CopiedFile>> CopyOrcFile(const SourcePartition& par
   copy.file.content.path = ".orc";
   if (dry_run) return copy;
 
+  SKEP_RETURN_IF_ERROR(client::DecodeUnverifiedStripes(
+      target.fs(), {file.whole.file.path, file.bytes, file.checksum, /*is_orc=*/true}));
   SKEP_RETURN_IF_ERROR(WriteCopy(*reader, schema, target, &copy.file.content));
   return copy;
 }

@@ -136,6 +136,10 @@ absl::Status Source::AddPartition(SourcePartition partition, const table::Scan& 
   for (const table::ScanPiece& piece : files) {
     SourceFile& file = partition.files.emplace_back(SourceFile{.whole = piece});
     SKEP_ASSIGN_OR_RETURN(file.name, NameOf(piece.file, scan.record(), partition, &file.bytes));
+    if (const std::optional<FileRecord>& record = scan.record()) {
+      const std::string dir = PartitionDirectory(table_->location, partition.name);
+      file.checksum = FindChecksum(record->checksums, table::PathBelow(dir, piece.file.path));
+    }
     if (piece.deletes == nullptr) continue;
     depends_on_snapshot |= table::RowsNeedCheck(piece.file, write_ids_);
     if (std::exchange(last_deletes, piece.deletes.get()) == piece.deletes.get()) continue;

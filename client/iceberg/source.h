@@ -26,6 +26,7 @@ struct SourceFile {
   table::ScanPiece whole;
   int64_t bytes = 0;
   int64_t number = 0;  // see SeenFile
+  std::optional<uint32_t> checksum = {};  // in the record
 };
 
 struct SourcePartition {

@@ -16,6 +16,7 @@
 #include "client/session/readable_tables.h"
 #include "client/session/session_clock.h"
 #include "client/session/session_impl.h"
+#include "client/table/copy_source.h"
 #include "client/table/warehouse_check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -57,7 +58,7 @@ class Syncer {
     target_->StartAttempt(after_.version);
     const absl::Status status = Publish();
     if (!status.ok() && !may_have_committed_) target_->RemoveAttempt().IgnoreError();
-    SKEP_RETURN_IF_ERROR(status);
+    SKEP_RETURN_IF_ERROR(client::ReportIfDamaged(session_, source_->table(), status));
     if (!options_.dry_run) WarnIncrementalReaders();
     if (options_.verify && !options_.dry_run) {
       const absl::Status verified = Verify();
@@ -187,11 +188,10 @@ class Syncer {
   absl::Status CheckDirectoryIsOwn() const {
     SKEP_ASSIGN_OR_RETURN(const std::string found, target_->FindOtherFile());
     if (found.empty()) return absl::OkStatus();
-    return Refuse(fmt::format(
-        "needs an empty directory, and {} has {}; {}, or remove it if no table needs it",
-        target_->location(),
-        found,
-        AdviseOtherLocation()));
+    return Refuse(fmt::format("needs an empty directory, and {} has {}; {}",
+                              target_->location(),
+                              found,
+                              AdviseOtherLocation()));
   }
 
   absl::Status ChooseSchema() {

@@ -164,7 +164,7 @@ class Guards(ReplicaCase):
             self.target.refused("it is a replica", statement.replace("DROP PARTITION (p = 2)", "DROP PARTITION (p = 1)"))
         (file,) = self.target.place.glob("p=1/delta*/bucket*")
         file.rename(self.home / "aside")
-        self.target.fails("drop it with DROP TABLE", "accept-files", self.table, "--yes")
+        self.target.fails(f"skepctl repair {self.table}", "accept-files", self.table, "--yes")
         (self.home / "aside").rename(file)
         self.target.fails("it is a replica", "set", "properties", self.table, "_meta.skep.replica=")
         self.fails("skepctl replicate", "set", "properties", self.table, "_meta.skep.replica=1/1/1")
@@ -195,6 +195,7 @@ class Guards(ReplicaCase):
         file.write_bytes(intact[:20] + bytes([intact[20] ^ 1]) + intact[21:])
         self.replication_fails("checksum")
         file.write_bytes(intact)
+        self.ctl("check", self.directory("u"))  # the round has told the daemon of the damage
         for site in (self, self.target):
             root = site.home / "warehouse"
             root.rename(site.home / "unmounted")
@@ -217,7 +218,7 @@ class Guards(ReplicaCase):
         wait_for(lambda: self.try_sql("SELECT k FROM t").returncode == 0, "the repair")
         shutil.rmtree(lost)
         self.assertIn(advice, self.try_ctl("accept-files", self.table, "--yes").stderr)
-        self.replication_fails("To keep them, promote and rename it; otherwise drop the replica with DROP TABLE")
+        self.replication_fails("To keep them, promote and rename it; the table is then copied again")
         self.promote()
         self.target.sql("ALTER TABLE t RENAME TO saved")
         self.assert_mirrored()

@@ -141,7 +141,7 @@ absl::Status PartitionPlanner::Diverged(const std::string& partition) const {
                    "the replica of " + ObjectName(options_.source.name, partition) +
                        " has files that its source has given up, as by `skepctl accept-files`; "
                        "it may have the last copy of their rows. To keep them, promote and rename "
-                       "it; otherwise drop the replica with DROP TABLE. It is then copied again",
+                       "it; the table is then copied again",
                    {{"table", table}, {"operation", "replicate"}});
 }
 
@@ -162,7 +162,10 @@ absl::StatusOr<PartitionPlanner::Contents> PartitionPlanner::ListSource(
   if (!comparison.problems.empty())
     return comparison.problems.front().ToStatus(dir, table.name, record.partition);
   for (const std::string& path : record.damaged) {
-    if (found.contains(path)) return ChecksumMismatch(fs::JoinPath(dir, path));
+    if (!found.contains(path)) continue;
+    // As for a reader, it counts again as soon as it is repaired.
+    const auto file = table::FileToVerify::OfRecord(dir, record, path, table.kind, table.format);
+    SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(table::VerifyFile(fs_, file).status(), file.path));
   }
   SKEP_RETURN_IF_ERROR(compact::CheckNoInputMissed(fs_, dir, selection, ids, table.kind));
   // A stream's file that has outgrown its checksum is copied without one.

@@ -11,6 +11,7 @@
 #include "client/catalog/replica/table_copy.h"
 #include "client/session/definitions.h"
 #include "client/session/session_impl.h"
+#include "client/table/copy_source.h"
 #include "client/table/warehouse_check.h"
 #include "skep/errors.h"
 #include "storage/base/status_macros.h"
@@ -146,8 +147,8 @@ class ReplicationRound {
     return CannotReplicate(
         JoinText(ahead, ", "),
         "the source has been restored to an earlier state, so the replica may "
-        "have the last copy of later changes. On the target, either drop each of "
-        "these with DROP TABLE, or promote and rename it; it is then copied again");
+        "have the last copy of later changes. On the target, promote and rename each of "
+        "these, which keeps its rows; the table is then copied again");
   }
 
   // Whether this host sees both warehouses. `replicas` are those with files.
@@ -189,8 +190,8 @@ class ReplicationRound {
         SKEP_RETURN_IF_ERROR(AboutTarget(place.status(), target()));
         location = *std::move(place);
       }
-      SKEP_RETURN_IF_ERROR(
-          copies_.emplace_back(context_, table, std::move(replica), std::move(location)).Plan());
+      copies_.emplace_back(context_, table, std::move(replica), std::move(location));
+      SKEP_RETURN_IF_ERROR(ReportIfDamaged(source(), table, copies_.back().Plan()));
     }
     return absl::OkStatus();
   }
@@ -235,7 +236,8 @@ class ReplicationRound {
     SKEP_RETURN_IF_ERROR(LockTables(context_.txn, changing, LockMode::kExclWrite, options_.lock));
     for (TableCopy& copy : copies_) {
       const auto similar = options_.similar.find(copy.source().id);
-      SKEP_RETURN_IF_ERROR(copy.Fill(similar == options_.similar.end() ? "" : similar->second));
+      const auto filled = copy.Fill(similar == options_.similar.end() ? "" : similar->second);
+      SKEP_RETURN_IF_ERROR(ReportIfDamaged(source(), copy.source(), filled));
     }
     // Only now is it certain that no file was cleaned while it was being listed or read.
     SKEP_RETURN_IF_ERROR(snapshot().txn->core()->CheckLease());

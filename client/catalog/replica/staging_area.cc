@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "client/table/copy_source.h"
 #include "storage/base/status_macros.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/format/orc/acid/acid_schema.h"
@@ -240,7 +241,7 @@ absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
   return true;
 }
 
-absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_location,
+absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const TableRow& source,
                                                       const std::string& similar,
                                                       const std::vector<PartitionPlan>& plans) {
   struct Copy {
@@ -257,7 +258,7 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_
   }
   const auto prepare = [&](size_t i) {
     const PartitionPlan& plan = *dirs[i].plan;
-    return Prepare(PartitionDirectory(source_location, plan.partition), plan, *dirs[i].dir);
+    return Prepare(PartitionDirectory(source.location, plan.partition), plan, *dirs[i].dir);
   };
   SKEP_RETURN_IF_ERROR(table::ForEachIndex(dirs.size(), prepare, kFewCopies));
   const auto borrow = [&](size_t i) {
@@ -270,13 +271,18 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const std::string& source_
     const auto& [plan, dir, file] = files[i];
     const auto& [path, size] = *file;
     const std::string from =
-        fs::JoinPath(PartitionDirectory(source_location, plan->partition), dir->source);
-    SKEP_ASSIGN_OR_RETURN(
-        const bool copied,
-        CopyUnlessThere(fs::JoinPath(from, path),
-                        fs::JoinPath(StagedPath(plan->partition, dir->name), path),
-                        size,
-                        FindChecksum(dir->checksums, path)));
+        fs::JoinPath(PartitionDirectory(source.location, plan->partition), dir->source);
+    const table::FileToVerify theirs{.path = fs::JoinPath(from, path),
+                                     .size = size,
+                                     .checksum = FindChecksum(dir->checksums, path),
+                                     .is_orc = source.format == FileFormat::kOrc,
+                                     .may_grow = table::MayGrow(source.kind, dir->source + "/")};
+    // An output replaces files of the replica, which may be the only good ones.
+    SKEP_RETURN_IF_ERROR(
+        table::GoneIfNotFound(DecodeUnverifiedStripes(fs_, theirs, poll_), theirs.path));
+    const std::string to = fs::JoinPath(StagedPath(plan->partition, dir->name), path);
+    SKEP_ASSIGN_OR_RETURN(const bool copied,
+                          CopyUnlessThere(theirs.path, to, size, theirs.checksum));
     copied_files += copied ? 1 : 0;
     copied_bytes += copied ? size : 0;
     return absl::OkStatus();

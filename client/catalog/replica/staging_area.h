@@ -39,8 +39,9 @@ class StagingArea {
   // Takes back `name`, a base, delta or original file that was installed but never committed.
   absl::Status Withdraw(const std::string& partition, const std::string& name);
   // Takes equal files from the table in `similar`, unless that is empty. Returns what it had to
-  // copy from the source. Errors: kCorruptFile if a file differs from its checksum.
-  absl::StatusOr<Totals> Fill(const std::string& source_location,
+  // copy from the source. Errors: kCorruptFile if a file differs from its checksum, or has none and
+  // cannot be decoded.
+  absl::StatusOr<Totals> Fill(const TableRow& source,
                               const std::string& similar,
                               const std::vector<PartitionPlan>& plans);
   // Moves the copies to their names, durably, and removes all else but the claim.

@@ -144,8 +144,7 @@ absl::Status TableCopy::Fill(const std::string& similar) {
                                             was_interrupted_ ? nullptr : &changing,
                                             std::bind_front(&StagingArea::Withdraw, &staging_)));
   }
-  SKEP_ASSIGN_OR_RETURN(const StagingArea::Totals copied,
-                        staging_.Fill(source_.location, similar, plans_));
+  SKEP_ASSIGN_OR_RETURN(const StagingArea::Totals copied, staging_.Fill(source_, similar, plans_));
   report_.copied_files = copied.files;
   report_.copied_bytes = copied.bytes;
   return absl::OkStatus();
