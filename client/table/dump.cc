@@ -20,6 +20,8 @@
 #include "storage/model/snapshot.h"
 #include "storage/table/inspect/schema_inference.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/record/manifest.h"
+#include "storage/table/record/recorded_files.h"
 #include "storage/table/sources.h"
 
 namespace skep::client {
@@ -29,6 +31,16 @@ struct SortedLine {
   std::tuple<int64_t, int32_t, int64_t> key;
   std::string text;
 };
+
+absl::Status MergedAbort(const std::string& path, int64_t write_id) {
+  return MakeError(
+      ErrorReason::kNotEnoughHistory,
+      fmt::format("write id {} is listed as aborted, but a compaction has merged it "
+                  "into {}; for the rows before it, query an earlier version of the table",
+                  write_id,
+                  Printable(path)),
+      {{"path", path}});
+}
 
 class Dumper {
  public:
@@ -66,6 +78,26 @@ class Dumper {
     return absl::OkStatus();
   }
 
+  // A reader can leave out a write only if the output keeps its events apart.
+  absl::Status CheckNoAbortIsMerged(const std::string& dir,
+                                    const acid::Selection& selection) const {
+    if (table_.write_ids.ids.aborted.empty()) return absl::OkStatus();
+    std::vector<acid::AcidDir> outputs;
+    if (!HasRowIds(table_.kind)) outputs = selection.deltas;
+    if (selection.base) outputs.push_back(*selection.base);
+    for (const acid::AcidDir& output : outputs) {
+      const std::string path = fs::JoinPath(dir, output.name.name);
+      const auto inputs = table::ReadManifest(fs_, path).value_or(std::nullopt);
+      for (const auto& [file, size] : inputs.value_or(table::Manifest())) {
+        const auto input = acid::ParseDirName(table::DirectoryOfFile(file)).value_or(std::nullopt);
+        if (!input || !input->statement || input->min_write_id != input->max_write_id) continue;
+        if (table_.write_ids.IsAborted(WriteId(input->max_write_id)))
+          return MergedAbort(path, input->max_write_id);
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status DumpPartition(const std::string& partition) {
     const std::string dir = table_.PathOf(partition);
     SKEP_ASSIGN_OR_RETURN(table::ScanOptions scan_options, table_.ScanOptionsFor(partition));
@@ -75,6 +107,7 @@ class Dumper {
         table::Scan::Open(fs_, dir, table_.write_ids, table_.visibility, scan_options));
     SKEP_RETURN_IF_ERROR(
         compact::CheckNoInputMissed(fs_, dir, scan->selection(), table_.write_ids, table_.kind));
+    SKEP_RETURN_IF_ERROR(CheckNoAbortIsMerged(dir, scan->selection()));
     inference_.Add(dir, scan->sources());
     SKEP_RETURN_IF_ERROR(WarnUnread(compact::FindSkippedFiles(
         fs_, dir, scan->selection(), table_.write_ids, table_.visibility, table_.kind)));
@@ -93,6 +126,12 @@ class Dumper {
     std::stable_sort(lines.begin(), lines.end(), [](const SortedLine& a, const SortedLine& b) {
       return a.key < b.key;
     });
+    // Only the rows show it if the base has no manifest, or was made from an earlier output.
+    const auto aborted = std::ranges::find_if(lines, [&](const SortedLine& line) {
+      return table_.write_ids.IsAborted(WriteId(std::get<0>(line.key)));
+    });
+    if (aborted != lines.end() && options_.on_warning)
+      options_.on_warning(MessageOf(MergedAbort(dir, std::get<0>(aborted->key))));
     for (const SortedLine& line : lines) {
       report_.cut = options_.limit > 0 && report_.rows == options_.limit;
       if (report_.cut) break;
