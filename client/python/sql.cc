@@ -7,6 +7,7 @@
 
 #include <arrow/array.h>
 #include <arrow/record_batch.h>
+#include <nanobind/stl/optional.h>
 #include <nanobind/stl/string.h>
 
 #include "client/python/capsules.h"
@@ -31,7 +32,7 @@ SqlHandle OpenSql(const Handle<client::Session>& session) {
   return SqlHandle(std::move(state));
 }
 
-// Returns the batches, of which the first is empty, the message and the warnings.
+// Returns the batches, of which the first is empty, the message, the changed rows and the warnings.
 nanobind::tuple ExecuteSql(const SqlHandle& sql,
                            const std::string& statement,
                            nanobind::handle row,
@@ -55,7 +56,7 @@ nanobind::tuple ExecuteSql(const SqlHandle& sql,
   nanobind::list batches;
   batches.append(Batch{arrow::RecordBatch::MakeEmpty(result.schema).ValueOrDie()});
   for (auto& batch : result.batches) batches.append(Batch{std::move(batch)});
-  return nanobind::make_tuple(batches, Text(result.message), Take(warnings));
+  return nanobind::make_tuple(batches, Text(result.message), result.changed_rows, Take(warnings));
 }
 
 }  // namespace

@@ -188,6 +188,7 @@ struct Connection::State {
   TransactionControl transactions;
   Settings settings;
   std::atomic<bool> interrupted = false;
+  std::optional<int64_t> changed_rows;
 };
 
 Connection::Connection(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -230,7 +231,10 @@ absl::StatusOr<std::string> Connection::Execute(const StatementText& statement,
     status = text.ok() ? Dispatch(context) : text.status();
     for (const std::string& warning : state.engine->TakeWarnings()) state.environment.warn(warning);
     if (status.ok()) status = state.transactions.EndStatement();
-    if (status.ok()) return std::move(context.message);
+    if (status.ok()) {
+      state.changed_rows = context.changed_rows;
+      return std::move(context.message);
+    }
     state.transactions.Fail();
     if (ReasonOf(status) != ErrorReason::kSnapshotTooOld || in_block || has_result ||
         context.wrote_external || state.interrupted) {
@@ -256,6 +260,7 @@ absl::Status Connection::Configure(const std::string& name, const std::string& v
   return SetInitialValue(state_->environment, *state_->engine, state_->settings, name, value);
 }
 
+std::optional<int64_t> Connection::changed_rows() const { return state_->changed_rows; }
 void Connection::Fail() { state_->transactions.Fail(); }
 bool Connection::in_transaction() const { return state_->transactions.in_block(); }
 Settings& Connection::settings() { return state_->settings; }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -35,6 +37,8 @@ class Connection {
   absl::StatusOr<std::string> Execute(const StatementText& statement,
                                       const ResultSink& sink,
                                       std::span<const Expression> parameters = {});
+  // Of the last statement that succeeded, as in client::SqlResult.
+  std::optional<int64_t> changed_rows() const;
 
   // Has the effect of a statement that failed.
   void Fail();

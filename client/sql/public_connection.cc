@@ -87,6 +87,7 @@ absl::StatusOr<SqlResult> SqlConnection::Execute(std::string_view statement,
     return absl::OkStatus();
   };
   SKEP_ASSIGN_OR_RETURN(result.message, impl_->connection->Execute(*text, {start, add}, *literals));
+  result.changed_rows = impl_->connection->changed_rows();
   return result;
 }
 

@@ -43,6 +43,11 @@ class Sql(PackageTest):
                 self.assertIn("1 row", self.session.sql(f"INSERT INTO {table} VALUES (?)", [value]).message)
                 self.assertEqual(self.rows(f"SELECT v FROM {table} WHERE v <=> ?", value), [[value]])
 
+    def test_a_result_counts_the_changed_rows(self):
+        table = self.table({"k": "int"})
+        statements = (f"INSERT INTO {table} VALUES (1), (2)", f"DELETE FROM {table} WHERE k = 3", f"SELECT * FROM {table}")
+        self.assertEqual([self.session.sql(statement).changed_rows for statement in statements], [2, 0, None])
+
     def test_a_statement_is_refused_in_a_block_that_it_would_not_be_part_of(self):
         table = self.table({"k": "int"})
         with self.session.transaction(), self.assertRaisesRegex(skep.InvalidArgumentError, "BEGIN and COMMIT"):

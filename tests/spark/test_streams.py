@@ -92,6 +92,13 @@ class Streams(SparkTest):
         self.drain(self.spark.readStream.table(source), target)
         self.assert_both_read(target, list(enumerate("abcde", 1)))
 
+    def test_a_stream_follows_columns_that_one_statement_renames(self):
+        source = self.table("(k int, v string)", "INSERT INTO $ VALUES (1, 'a')",
+                            "ALTER TABLE $ REPLACE COLUMNS (n int, name string)", "INSERT INTO $ VALUES (2, 'b')")
+        target = self.table("(n int, name string)")
+        self.drain(self.spark.readStream.option("startingVersion", 0).table(source), target)
+        self.assert_both_read(target, [(1, "a"), (2, "b")])
+
     def test_where_a_stream_starts_and_ends(self):
         source = self.table("(k int)", "INSERT INTO $ VALUES (1)", "INSERT INTO $ VALUES (2)")
         everything, newer = self.table("(k int)"), self.table("(k int)")

@@ -2,8 +2,10 @@
 
 // Hive's SQL, as docs/sql.md describes it, with results as Arrow record batches.
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +28,9 @@ struct SqlResult {
   std::shared_ptr<arrow::Schema> schema;  // without fields if the statement returns no rows
   std::vector<std::shared_ptr<arrow::RecordBatch>> batches = {};
   std::string message = {};  // for people, such as "2 rows inserted"
+  // Inserted, updated and deleted. Unset for other statements than INSERT, UPDATE, DELETE and
+  // MERGE.
+  std::optional<int64_t> changed_rows = {};
 };
 
 // Runs one statement at a time. Outside BEGIN ... COMMIT each is a transaction. Locks are waited

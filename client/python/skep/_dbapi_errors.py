@@ -56,6 +56,7 @@ _BY_REASON: dict[str, type[Error]] = {
 
 def translate(error: _errors.Error) -> Error:
     kind = IntegrityError if "constraint" in error.metadata else _BY_REASON.get(error.reason, OperationalError)
-    # Here a write after COMMIT begins another transaction.
-    message = str(error).replace("write it after COMMIT", "write it with autocommit on, in a single statement")
+    message = str(error)
+    if error.metadata.get("needs") == "autocommit":  # here a write after COMMIT begins another transaction
+        message += ", with autocommit on and in a single statement"
     return kind(message, error.reason, error.metadata)

@@ -129,8 +129,10 @@ class Session:
     def close(self) -> None: ...
 
 class Sql:
-    def execute(self, statement: str, parameters: object, nanoseconds: bool, /) -> tuple[list[Batch], str, list[str]]:
-        """Returns the batches, of which the first is empty, the message and the warnings."""
+    def execute(
+        self, statement: str, parameters: object, nanoseconds: bool, /
+    ) -> tuple[list[Batch], str, int | None, list[str]]:
+        """Returns the batches, of which the first is empty, the message, the changed rows and the warnings."""
 
     def interrupt(self) -> None: ...
     def close(self) -> None: ...

@@ -27,12 +27,14 @@ class SqlResult(Rows):
 
     Attributes:
         message: What the statement did, for people, such as "2 rows inserted".
+        changed_rows: How many rows an INSERT, UPDATE, DELETE or MERGE has changed. None for other statements.
     """
 
-    def __init__(self, batches: Sequence[_native.Batch], message: str) -> None:
+    def __init__(self, batches: Sequence[_native.Batch], message: str, changed_rows: int | None = None) -> None:
         empty, *self._batches = map(pa.record_batch, batches)
         self.schema = empty.schema
         self.message = message
+        self.changed_rows = changed_rows
 
     def __repr__(self) -> str:
         return f"<skep.SqlResult {', '.join(self.schema.names) or self.message}>"
@@ -66,12 +68,12 @@ class Connections:
             with contextlib.suppress(Error):  # fails, and so rolls an open transaction back
                 native.execute("", _parameter_row(()), False)
             raise
-        batches, message, notes = interruptible(
+        batches, message, changed_rows, notes = interruptible(
             lambda: native.execute(statement, row, nanoseconds), native.interrupt, until_done=True
         )
         for note in notes:
             warnings.warn(note, SqlWarning, stacklevel=3)
-        return SqlResult(batches, message)
+        return SqlResult(batches, message, changed_rows)
 
     def close(self) -> None:
         for connection in list(self._all):

@@ -315,12 +315,12 @@ class Connection:
         self._send("BEGIN")
 
     def _send(self, text: str, parameters: pa.RecordBatch = _NO_PARAMETERS) -> SqlResult:
-        batches, message, notes = interruptible(
+        batches, message, changed_rows, notes = interruptible(
             lambda: self._sql.execute(text, parameters, self._nanoseconds), self._sql.interrupt, until_done=True
         )
         for note in notes:
             warnings.warn(note, SqlWarning, stacklevel=4)
-        return SqlResult(batches, message)
+        return SqlResult(batches, message, changed_rows)
 
     @contextlib.contextmanager
     def _rolling_back_on_error(self) -> Iterator[None]:
@@ -445,8 +445,7 @@ def _describe(field: pa.Field) -> Column:
 
 
 def _rows_changed(result: SqlResult) -> int:
-    counts = re.findall(r"(?:^|, )(\d+) rows? (?:inserted|updated|deleted|written)", result.message)
-    return sum(map(int, counts)) if counts else -1
+    return -1 if result.changed_rows is None else result.changed_rows
 
 
 def _to_python(name: str, values: pa.ChunkedArray) -> list[Any]:

@@ -29,6 +29,7 @@ struct Context {
   const ResultSink& sink;
   Parser parser;
   std::string message = {};     // for the user, if the statement succeeds
+  std::optional<int64_t> changed_rows = {};  // see client::SqlResult
   bool wrote_external = false;  // so the statement cannot be run again
   // What current_timestamp returns throughout the statement.
   const Timestamp now = environment.clock.Now();

@@ -1,6 +1,7 @@
 #include "server/rpc/methods/history_methods.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -85,6 +86,23 @@ std::string DescribeBreakingChange(const FormerColumns& past, const FormerColumn
                      after->type.ToString());
 }
 
+// A column was renamed if a new name took its position.
+std::map<std::string, std::string> FormerNames(const PastState& past) {
+  std::map<std::string, std::string> former;
+  for (const Column& column : past.table.schema.columns) former[column.name] = column.name;
+  for (size_t step = 1; step < past.definitions.size(); ++step) {
+    const std::vector<Column>& before = past.definitions[step - 1].columns;
+    const std::vector<Column>& after = past.definitions[step].columns;
+    for (size_t i = 0; i < before.size(); ++i) {
+      if (FindColumn(after, before[i].name) != nullptr) continue;
+      const auto gone = former.extract(before[i].name);
+      if (gone && i < after.size() && FindColumn(before, after[i].name) == nullptr)
+        former[after[i].name] = gone.mapped();
+    }
+  }
+  return former;
+}
+
 absl::Status GetVersion(const Dependencies& d,
                         const v1::GetVersionRequest& request,
                         Context& context,
@@ -97,6 +115,7 @@ absl::Status GetVersion(const Dependencies& d,
   response->set_columns_changed(!past.altered_seq.is_none());
   for (const std::string& change : BreakingChangesSince(past))
     response->add_breaking_changes(wire::WireText(change));
+  for (const auto& [now, then] : FormerNames(past)) (*response->mutable_former_names())[now] = then;
   wire::ToProto(WriteIdSnapshot{past.table.name, past.table.id, past.seq, past.write_ids},
                 response->mutable_write_ids());
   const auto names =

@@ -135,6 +135,7 @@ absl::StatusOr<std::string> RunInsert(Context& context, const Insert& insert, co
   const auto kind = insert.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
   SKEP_ASSIGN_OR_RETURN(const auto output, TableOutput::Open(context, table, kind, partition));
   SKEP_ASSIGN_OR_RETURN(const int64_t rows, WriteRows(context, plan, *output));
+  context.changed_rows = context.changed_rows.value_or(0) + rows;
   return Counted(rows, "row") + (insert.directory ? " written" : " inserted");
 }
 
@@ -143,6 +144,7 @@ absl::StatusOr<std::string> RunChange(Context& context, const Change& change, co
   SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> counts, ChangeRows(context, plan, change));
   std::vector<std::string> parts;
   for (size_t i = 0; i < counts.size(); ++i) {
+    context.changed_rows = context.changed_rows.value_or(0) + counts[i];
     parts.push_back(Counted(counts[i], "row") + kVerbs[static_cast<int>(change.actions[i].kind)]);
   }
   return JoinText(parts, ", ");
@@ -208,6 +210,7 @@ absl::Status ExecuteDataStatement(Context& context) {
     if (reason == ErrorReason::kWriteConflict && IsLoneInsert(context, statement))
       written[0] = {.table = written[0].table, .changes_rows = true};
     context.message.clear();
+    context.changed_rows.reset();
   }
 }
 

@@ -23,11 +23,14 @@
 namespace skep::sql {
 namespace {
 
-absl::Status MayNotWrite(const client::TableInfo& table, const std::string& why) {
+absl::Status MayNotWrite(const client::TableInfo& table,
+                         const std::string& why,
+                         ErrorMetadata metadata = {}) {
+  metadata.insert({{"table", table.name.ToString()}, {"operation", "write"}});
   return MakeError(ErrorReason::kOperationNotAllowed,
                    (table.name.table.empty() ? table.location : table.name.ToString()) +
                        " cannot be written: " + why,
-                   {{"table", table.name.ToString()}, {"operation", "write"}});
+                   std::move(metadata));
 }
 
 // The statement's snapshot may be from before its wait for the lock, and no commit checks the files
@@ -107,7 +110,9 @@ absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
 absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   fs::FileSystem& fs = context_.environment.fs;
   if (context_.transactions.in_block())
-    return MayNotWrite(table_, "its files could not be rolled back; write it after COMMIT");
+    return MayNotWrite(table_,
+                       "its files could not be rolled back; write it after COMMIT",
+                       {{"needs", "autocommit"}});
   SKEP_RETURN_IF_ERROR(client::CheckWarehouse(context_.session(), fs, table_));
   SKEP_RETURN_IF_ERROR(CheckLayoutIsCurrent(context_, table_));
   if (HasOwnLayout(fs, table_))

@@ -15,7 +15,7 @@ import skep.v1.TableOuterClass.Column;
 
 /** Cuts a stream's batch where the table's columns were changed, and asks for each under the name that it had then. */
 final class BatchRanges {
-  // If the server words it otherwise, the column is not found and the stream stops.
+  // Only for servers up to release 0.5.0, which send no former names.
   private static final Pattern RENAME = Pattern.compile("the column `(.*)` became `(.*)` after version \\d+");
 
   private final Transaction txn;
@@ -31,11 +31,12 @@ final class BatchRanges {
   List<ScanRequest> between(long after, long last) {
     List<ScanRequest> ranges = new ArrayList<>();
     if (after == VersionOffset.NOTHING) {
-      ranges.add(range(PlanScanRequest.newBuilder(), last, breaksSince(last)));
+      ranges.add(range(PlanScanRequest.newBuilder(), last, describe(last)));
     } else if (after < last) {
-      List<String> breaks = breaksSince(after + 1);
-      if (breaks.isEmpty() || after + 1 == last || breaks.size() == breaksSince(last).size()) {
-        ranges.add(range(PlanScanRequest.newBuilder().setChangesAfter(after), last, breaks));
+      GetVersionResponse first = describe(after + 1);
+      int breaks = first.getBreakingChangesCount();
+      if (breaks == 0 || after + 1 == last || breaks == describe(last).getBreakingChangesCount()) {
+        ranges.add(range(PlanScanRequest.newBuilder().setChangesAfter(after), last, first));
       } else {
         long middle = (after + last) / 2;
         ranges.addAll(between(after, middle));
@@ -45,23 +46,31 @@ final class BatchRanges {
     return ranges;
   }
 
-  private List<String> breaksSince(long version) {
+  private GetVersionResponse describe(long version) {
     GetVersionRequest.Builder request = GetVersionRequest.newBuilder().setTxnId(txn.id()).setTable(scan.table.name());
     request.getAsOfBuilder().setVersion(version);
-    return txn.call(request, GetVersionResponse.parser()).getBreakingChangesList();
+    return txn.call(request, GetVersionResponse.parser());
   }
 
-  private ScanRequest range(PlanScanRequest.Builder versions, long last, List<String> breaks) {
+  private static String formerName(String name, GetVersionResponse past) {
+    if (past.getFormerNamesCount() > 0) {
+      return past.getFormerNamesOrDefault(name, name);
+    }
+    String former = name;
+    for (String change : Lists.reverse(past.getBreakingChangesList())) {
+      Matcher rename = RENAME.matcher(change);
+      if (rename.matches() && rename.group(2).equals(former)) {
+        former = rename.group(1);
+      }
+    }
+    return former;
+  }
+
+  private ScanRequest range(PlanScanRequest.Builder versions, long last, GetVersionResponse past) {
     Definition table = scan.table;
     for (String name : scan.data.fieldNames()) {
-      Column.Builder column = table.dataColumn(name).toBuilder();
-      for (String change : Lists.reverse(breaks)) {
-        Matcher rename = RENAME.matcher(change);
-        if (rename.matches() && rename.group(2).equals(column.getName())) {
-          column.setName(rename.group(1));
-        }
-      }
-      versions.addColumns(column);
+      Column column = table.dataColumn(name);
+      versions.addColumns(column.toBuilder().setName(formerName(column.getName(), past)));
     }
     versions.setAsOf(HistoryPoint.newBuilder().setVersion(last));
     return new ScanRequest(table, scan.output, scan.filters, versions.build());
