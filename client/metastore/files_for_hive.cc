@@ -18,6 +18,7 @@
 #include "storage/model/known_properties.h"
 #include "storage/model/remedy.h"
 #include "storage/table/partition_walk.h"
+#include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
 namespace skep::client {
@@ -140,8 +141,10 @@ absl::StatusOr<std::string> FilesForHive::PreparePartition(const std::string& pa
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(listing, write_ids_, visibility_));
   // Hive would not read the rows of a late writer that lie below a base of Skep's.
-  SKEP_RETURN_IF_ERROR(
-      compact::CheckNoInputMissed(c_.fs, directory, selection, write_ids_, table_.kind));
+  SKEP_RETURN_IF_ERROR(table::WithRepair(
+      compact::CheckNoInputMissed(c_.fs, directory, selection, write_ids_, table_.kind),
+      table_.name,
+      ""));
   SKEP_RETURN_IF_ERROR(RemoveAborted(directory, selection));
   std::string awaited;
   for (const acid::Judged& judged : selection.judged) {

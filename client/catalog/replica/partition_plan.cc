@@ -167,7 +167,10 @@ absl::StatusOr<PartitionPlanner::Contents> PartitionPlanner::ListSource(
     const auto file = table::FileToVerify::OfRecord(dir, record, path, table.kind, table.format);
     SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(table::VerifyFile(fs_, file).status(), file.path));
   }
-  SKEP_RETURN_IF_ERROR(compact::CheckNoInputMissed(fs_, dir, selection, ids, table.kind));
+  SKEP_RETURN_IF_ERROR(
+      table::WithRepair(compact::CheckNoInputMissed(fs_, dir, selection, ids, table.kind, &record),
+                        table.name,
+                        record.partition));
   // A stream's file that has outgrown its checksum is copied without one.
   for (const auto& [path, size] : found) {
     if (const auto known = table::RecordedContents(record, path); known && known->size < size)

@@ -21,14 +21,6 @@ namespace {
 constexpr int64_t kWriteIdGap = 10'000;
 constexpr size_t kNewestListed = 5;
 
-std::string RangesText(const IdSet& ids) {
-  std::vector<std::string> parts;
-  for (const auto& [first, last] : ids.intervals()) {
-    parts.push_back(first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
-  }
-  return JoinText(parts, ",");
-}
-
 // Leaves out the middle of long runs, which an earlier restore skipped. Clients list aborted ids
 // one by one.
 IdSet WithoutJumps(const IdSet& ids) {
@@ -42,7 +34,7 @@ absl::Status DeclarationError(const TableName& table, const IdSet& ids, std::str
   if (ids.empty()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidRequest,
-      fmt::format("write ids {} of {} {}", RangesText(ids), table.ToString(), problem));
+      fmt::format("write ids {} of {} {}", FormatRanges(ids), table.ToString(), problem));
 }
 
 struct Question {
@@ -208,7 +200,7 @@ class OutcomeFinder {
       outcomes_.questions +=
           fmt::format("  --committed or --aborted {}={}{}\n",
                       name.ToString(),
-                      RangesText(ids),
+                      FormatRanges(ids),
                       warning.empty() ? "" : fmt::format(" (warning: {})", warning));
     }
     ListNewest(asked);
@@ -264,9 +256,10 @@ class OutcomeFinder {
     const IdSet ids = evidence_.covered.Intersect(evidence_.undecided);
     if (ids.empty()) return;
     const IdSet discarded = ids.Intersect(aborted);
-    std::string counted = discarded.empty() ? "all" : "all but " + RangesText(discarded);
+    std::string counted = discarded.empty() ? "all" : "all but " + FormatRanges(discarded);
     if (discarded == ids) counted = "none";
-    Report(fmt::format("undecided write ids: {}; {} count as committed", RangesText(ids), counted));
+    Report(
+        fmt::format("undecided write ids: {}; {} count as committed", FormatRanges(ids), counted));
   }
 
   fs::FileSystem& fs_;
