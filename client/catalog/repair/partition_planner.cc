@@ -184,18 +184,19 @@ class PartitionRepair {
     if (is_missing && !lost.empty() && problem.may_misdirect_deletes &&
         problem.path != (dir ? dir->name : ""))
       after_.LoseDeletesAfter(0, "they could hit other rows");
-    if (dir && dir->name == problem.path && !files.empty()) KeepDirectory(*dir);
+    if (dir && is_missing && !files.empty()) SettleIfEmpty(*dir);
     return absl::OkStatus();
   }
 
   // For a directory that has lost all its files, or never had any.
-  void KeepDirectory(const acid::AcidDirName& dir) {
-    if (after_.Has(dir.name)) return;
-    const bool is_overwrite = dir.kind == acid::DirKind::kBase && after_.FingerprintOf(dir) == 0;
-    if (is_overwrite) {
+  void SettleIfEmpty(const acid::AcidDirName& dir) {
+    const auto is_file = [](const auto& entry) { return !entry.first.ends_with('/'); };
+    if (std::ranges::any_of(table::FilesUnder(record_.files, dir.name), is_file)) return;
+    if (dir.kind == acid::DirKind::kBase && !after_.IsOutput(dir)) {
       after_.Expect({.files = {{dir.name + "/", 0}}});
       return after_.Create(dir.name, "the rows that it replaced must not return");
     }
+    after_.SetAside(dir.name, "it has no rows left");
     if (after_.FingerprintOf(dir) >= table::kRebalanceFingerprint)
       after_.LoseDeletesAfter(dir.max_write_id, "they name the rows of a rebalance");
     after_.Forget(dir.name);

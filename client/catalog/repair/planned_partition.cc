@@ -89,7 +89,7 @@ void PlannedPartition::PutBack(const std::string& path, const std::string& place
 void PlannedPartition::Lose(const std::string& path) {
   const acid::AcidDirName dir = DirectoryAbove(path).value_or(acid::AcidDirName());
   IdSet ids = WriteIdsIn(path).Without({0});
-  if (dir.kind == acid::DirKind::kBase && FingerprintOf(dir) > 0) ids.AddRange(1, dir.max_write_id);
+  if (dir.kind == acid::DirKind::kBase && IsOutput(dir)) ids.AddRange(1, dir.max_write_id);
   const std::string writes = (ids.Count() == 1 ? "write " : "writes ") + FormatRanges(ids);
   const std::string effect = dir.kind == acid::DirKind::kDeleteDelta
                                  ? "the rows that it deleted for " + writes + " return"
@@ -125,6 +125,10 @@ absl::StatusOr<std::vector<table::FileProblem>> PlannedPartition::ProblemsWith(
 
 std::vector<acid::AcidDir> PlannedPartition::RecordedDirectories() const {
   return table::WithRecordedFiles({}, record_.files, partition_.write_ids).dirs;
+}
+
+bool PlannedPartition::IsOutput(const acid::AcidDirName& dir) const {
+  return FingerprintOf(dir) > 0 || !dir.visibility.is_none();
 }
 
 int64_t PlannedPartition::FingerprintOf(const acid::AcidDirName& dir) const {

@@ -37,6 +37,8 @@ class PlannedPartition {
   std::vector<acid::AcidDir> RecordedDirectories() const;
   // 0 unless the directory is recorded as a compaction's output.
   int64_t FingerprintOf(const acid::AcidDirName& dir) const;
+  // Of any compactor, as far as the record and the name tell.
+  bool IsOutput(const acid::AcidDirName& dir) const;
   absl::StatusOr<std::vector<table::FileProblem>> ProblemsWith(const FileRecord& record);
 
   // These change only the record.

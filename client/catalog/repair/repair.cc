@@ -200,7 +200,8 @@ absl::Status CreateWithoutRows(fs::FileSystem& fs,
   if (base.empty()) return fs.CreateDirectories(dir);
   const std::string path = fs::JoinPath(dir, base);
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(path));
-  return fs::WriteSmallFile(fs, fs::JoinPath(path, acid::kEmptyBaseFile), "");
+  const std::string empty = fs::JoinPath(path, acid::kEmptyBaseFile);
+  return fs.Stat(empty).ok() ? absl::OkStatus() : fs::WriteSmallFile(fs, empty, "");
 }
 
 absl::Status TellServer(Session& session, const RepairPlan& plan) {
@@ -268,8 +269,11 @@ absl::StatusOr<std::set<std::string>> CarryOut(Session& session,
       SKEP_RETURN_IF_ERROR(CreateWithoutRows(fs, dir, step.path));
     if (step.action != RepairStep::Action::kSetAside) continue;
     const std::string& top = step.is_outside ? location : dir;
-    SKEP_RETURN_IF_ERROR(
-        compact::SetAside(fs, top, table::PathBelow(top, fs::JoinPath(dir, step.path)), now));
+    const std::string name = table::PathBelow(top, fs::JoinPath(dir, step.path));
+    // An earlier step may have put one of a directory's files there.
+    while (fs.Stat(fs::JoinPath(compact::SetAsidePath(top, now), name)).ok())
+      now += std::chrono::milliseconds(1);
+    SKEP_RETURN_IF_ERROR(compact::SetAside(fs, top, name, now));
     set_aside.insert(compact::SetAsidePath(top, now));
   }
   SKEP_RETURN_IF_ERROR(TellServer(session, plan));
