@@ -39,7 +39,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "iceberg": script("cli/iceberg"),
         "memory": script("cli/memory"),
         "partitions": script("cli/partitions", 20_000, 1_000_000),
-        "restart": script("cli/restart"),
+        "restart": on_system_python("cli/restart"),
         "spark": script("cli/spark"),
         "spark_jar": [Path(__file__).parents[1] / "spark/run.sh", "3.5.6", *script("cli/spark_jar")],
         "storage": script("cli/storage"),

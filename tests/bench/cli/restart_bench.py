@@ -6,6 +6,7 @@ import bisect
 import contextlib
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -68,10 +69,10 @@ class LargeS3(MockS3):
 
 
 @contextlib.contextmanager
-def killed_daemon(build: Path, home: Path, root: str) -> Iterator[None]:
+def killed_daemon(build: Path, home: Path, root: str, *options: str) -> Iterator[None]:
     """Enters when the daemon is ready."""
     command = [build / "server/daemon/skepd", "--server.listen", f"unix:{home}/socket", "--store.path", home / "skep.db",
-               "--warehouse.roots", root]
+               "--warehouse.roots", root, *options]
     with subprocess.Popen(list(map(str, command)), stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr is not None
         if not any("daemon.ready" in line for line in process.stderr):
@@ -110,6 +111,21 @@ def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> Non
     run(skepctl, "sql", "CREATE TABLE small (k int); INSERT INTO small VALUES (7)")
 
 
+def allocate_as_engine(build: Path, port: int) -> None:
+    """Gets a write id of the large table from the metastore endpoint, as Hive and Trino do before they write."""
+    sys.path.append(str(build / "tests/thrift"))
+    from hive_endpoint import MetastoreService
+    from hive_types import ttypes as hive
+    from thrift.protocol.TBinaryProtocol import TBinaryProtocol
+    from thrift.transport.TSocket import TSocket
+
+    with contextlib.closing(TSocket("127.0.0.1", port)) as transport:
+        transport.open()
+        client = MetastoreService.Client(TBinaryProtocol(transport))
+        txns = client.open_txns(hive.OpenTxnRequest(1, "bench", "localhost")).txn_ids
+        assert client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest("default", "large", txns)).txnToWriteIds
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
@@ -138,6 +154,11 @@ def main() -> None:
             small_write = use("write the small table", "INSERT INTO small VALUES (8)", "")
         with start():
             ratio = use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "") / small_write
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            port = free.getsockname()[1]
+        with start("--thrift.listen", str(port)):
+            for what in ("an engine gets its first write id of the large table", "and its second"):
+                print(f"{what:60} {seconds(lambda: allocate_as_engine(options.build, port)):7.2f} s", flush=True)
     print(f"first write, large / small: {ratio:.2f} (floor {WRITE_FLOOR}, goal 2)")
     sys.exit(0 if max(small, busy) <= FLOOR and ratio <= WRITE_FLOOR else "below the floor")
 
