@@ -205,6 +205,11 @@ class Hive:
         reply = self.hms.get_open_txns()
         return valid_ids(reply.txn_high_water_mark, reply.open_txns, reply.abortedBits)
 
+    def open_txns(self) -> frozenset[int]:
+        """Also the read-only ones, which Hive 4 leaves out of a snapshot."""
+        reply = self.hms.get_open_txns() if IS_HIVE3 else self.hms.get_open_txns_req(hive.GetOpenTxnsRequest([]))
+        return valid_ids(reply.txn_high_water_mark, reply.open_txns, reply.abortedBits).open
+
     def write_ids(self, name: str, txns: ValidIds | None = None) -> ValidIds:
         txns = txns or self.txns()
         request = hive.GetValidWriteIdsRequest([f"{self.db}.{name}"], MetastoreTest.list_text(txns.high, sorted(txns.open), sorted(txns.aborted)))

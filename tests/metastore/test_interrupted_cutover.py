@@ -30,6 +30,8 @@ class Lane(Database):
         with subprocess.Popen([SKEPCTL, *self.command(direction)], env=self.test.env, text=True, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
             try:
                 errors = process.communicate(timeout=PATIENCE)[1].strip()
+            except subprocess.TimeoutExpired as error:
+                raise AssertionError(f"{direction} does not end: {error.stderr!r}") from None
             finally:
                 process.kill()
         if not fault.method:
@@ -48,7 +50,7 @@ class Lane(Database):
 
     def end_transactions(self) -> None:
         """Instead of waiting for their timeouts."""
-        for txn in set(self.proxy.txns) & self.hive.txns().open:
+        for txn in set(self.proxy.txns) & self.hive.open_txns():
             self.hive.abort(txn)
         for txn in json.loads(self.test.ctl("show", "transactions", "--json")).get("transactions", []):
             if txn.get("agent", "").startswith("skepctl"):
