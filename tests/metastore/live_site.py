@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import subprocess
 
 from hive_client import Jdbc
 from hiveserver import hiveserver
@@ -24,9 +25,19 @@ SITE = {
 }
 
 
+def hasten_cleaner(database):
+    """Spares the five minutes after which Hive 4.0's cleaner tries again, for one fault of its own.
+
+    With minhistorywriteid, it does not wait for an older transaction that has yet to tell its write ids. It lists that one as
+    transaction 0, and then cannot parse its list (TxnUtils.createValidTxnListForCleaner). It skips read-only transactions, such as the follower's.
+    """
+    subprocess.run(database, shell=True, text=True, check=True, input="""
+        UPDATE "COMPACTION_QUEUE" SET "CQ_RETRY_RETENTION" = 0 WHERE "CQ_ERROR_MESSAGE" = 'For input string: ""'""")
+
+
 @contextlib.contextmanager
 def live_hive(version, warehouse, site, core, is_lockless=False):
-    """Yields the metastore's port and a session. Kerberos is on if the environment has a KDC's variables."""
+    """Yields the metastore's port, a session and the command of its database's client. Kerberos is on if the environment has a KDC's variables."""
     with contextlib.ExitStack() as stack:
         kerberos = "SKEP_TEST_KEYTABS" in os.environ
         env = {"SKEP_HIVE_CORE_SITE": "\n".join(f"{name}={value}" for name, value in core.items())}
@@ -39,4 +50,4 @@ def live_hive(version, warehouse, site, core, is_lockless=False):
         site = SITE | site | {f"javax.jdo.option.Connection{name}": value for name, value in database.items()}
         os.environ["SKEP_HIVE_CLASSPATH"] = f"{os.environ.get('SKEP_HIVE_CLASSPATH', '')}:{metastore.get('SKEP_TEST_METASTORE_JDBC', '')}"
         server = stack.enter_context(hiveserver("hiveserver3" if version == 3 else "hiveserver", port, warehouse, site, core, options=options))
-        yield port, stack.enter_context(Jdbc(server, ";principal=hive/localhost@SKEP.TEST" * kerberos))
+        yield port, stack.enter_context(Jdbc(server, ";principal=hive/localhost@SKEP.TEST" * kerberos)), env["SKEP_TEST_SQL"]

@@ -15,7 +15,7 @@ from pathlib import Path
 from harness import SKEPCTL, DaemonTest, wait_for
 from hive_client import HiveError
 from launcher import run
-from live_site import live_hive
+from live_site import hasten_cleaner, live_hive
 from metastore_servers import Relay, running
 from trino_client import run_statement
 from warehouses import limited_credentials, s3_warehouse
@@ -23,6 +23,7 @@ from warehouses import limited_credentials, s3_warehouse
 STEPS = int(os.environ.get("SKEP_TEST_STEPS", "40"))
 ACID = "STORED AS ORC TBLPROPERTIES ('transactional'='true', 'no_auto_compaction'='true')"
 REFUSALS = "SNAPSHOT_TOO_OLD|NOT_ENOUGH_HISTORY|NO_SUCH_TABLE|NO_SUCH_PARTITION"
+UNFINISHED = ("initiated", "working", "ready for cleaning")
 QUERY = "SELECT k, s, p FROM live.t"
 
 
@@ -58,7 +59,7 @@ class Hive4(DaemonTest):
         self.chance, self.history, self.deck = random.Random(seed), [], []
         (self.home / "hive").mkdir()
         self.root, read_only, site, core = self.open_storage()
-        port, self.hive = self.enterContext(live_hive(self.version, self.home / "hive", site, core, self.is_lockless))
+        port, self.hive, self.database = self.enterContext(live_hive(self.version, self.home / "hive", site, core, self.is_lockless))
         self.relay = self.enterContext(Relay(port))
         threading.Thread(target=self.relay.serve_forever).start()
         self.addCleanup(self.relay.shutdown)
@@ -129,10 +130,19 @@ class Hive4(DaemonTest):
 
     def await_compactions(self):
         """Returns how many have succeeded."""
-        def states():
-            return collections.Counter(row[5] for row in self.in_hive("SHOW COMPACTIONS"))
-        wait_for(lambda: not {"initiated", "working", "ready for cleaning"} & set(states()), "Hive's compactor and cleaner")
-        return states()["succeeded"]
+        def in_state(*states):
+            return [row for row in self.in_hive("SHOW COMPACTIONS") if row[5] in states]
+
+        def is_idle():
+            unfinished = in_state(*UNFINISHED)
+            if unfinished and self.is_lockless:
+                hasten_cleaner(self.database)
+            return not unfinished
+        try:
+            wait_for(is_idle, "Hive's compactor and cleaner")
+        except AssertionError as error:
+            self.fail(f"{error}: {in_state(*UNFINISHED)} after {self.history}")
+        return len(in_state("succeeded"))
 
     def change(self, step):
         p = self.chance.choice("abc")
