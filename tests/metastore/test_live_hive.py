@@ -125,8 +125,11 @@ class Hive4(DaemonTest):
         self.assertRaisesRegex(HiveError, "aborted by the test", self.in_hive, "SET hive.exec.post.hooks=FailingHook", statement)
         self.in_hive("SET hive.exec.post.hooks=")
 
+    def compaction(self, partition, kind):
+        return f"ALTER TABLE live.t PARTITION (p = '{partition}') COMPACT '{kind}'"
+
     def compactions(self, kind):
-        return [f"ALTER TABLE live.t PARTITION (p = '{name[2:]}') COMPACT '{kind}'" for (name,) in self.in_hive("SHOW PARTITIONS live.t")]
+        return [self.compaction(name[2:], kind) for (name,) in self.in_hive("SHOW PARTITIONS live.t")]
 
     def await_compactions(self):
         """Returns how many have succeeded."""
@@ -271,6 +274,12 @@ class Hive4(DaemonTest):
 
 class Hive3(Hive4):
     version = 3
+
+    def compaction(self, partition, kind):
+        # An overwrite writes a bucket for each of its tasks. Hive 3's minor compaction of an unbucketed table then copies every delete event
+        # into each bucket, and Hive's own reads fail with "Two readers".
+        has_more_buckets = any(self.root.glob(f"live.db/t/p={partition}/*/bucket_0000[1-9]*"))
+        return super().compaction(partition, "major" if has_more_buckets else kind)
 
 
 class Lockless(Hive4):
