@@ -5,6 +5,7 @@
 #include "server/duties/worker.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/ownership.h"
+#include "storage/table/source_errors.h"
 
 namespace skep::duties {
 namespace {
@@ -131,7 +132,9 @@ void DirectoryDesk::ListDirectories(TableName table,
       },
       [this, done = std::move(done)](absl::StatusOr<TableFacts> facts) mutable {
         if (!facts.ok()) return done(facts.status());
-        done(ListTableDirectories(fs_, *facts));
+        absl::StatusOr<std::vector<DirectoryInfo>> listed = ListTableDirectories(fs_, *facts);
+        if (listed.ok() || !Ownership(facts->table).may_clean()) return done(std::move(listed));
+        done(table::WithRepair(listed.status(), facts->table.name, ""));
       });
 }
 

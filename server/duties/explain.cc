@@ -86,8 +86,10 @@ std::string CleanSummary(const state::CleanTask& task,
     return fmt::format("{} {}: {}.", what, one ? "stays" : "stay", Printable(task.row.error));
   }
   if (!stranger.ok()) {
-    return fmt::format(
-        "{} {}, all or in part: {}.", what, one ? "stays" : "stay", MessageOf(stranger));
+    return fmt::format("{} {}, all or in part: {}.",
+                       what,
+                       one ? "stays" : "stay",
+                       MessageOf(table::WithRepair(stranger, task.row.name, task.row.partition)));
   }
   if (!task.pinned_by.empty()) {
     const size_t others = task.pinned_by.size() - 1;

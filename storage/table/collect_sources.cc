@@ -252,7 +252,8 @@ absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::st
     for (std::string up = fs::ParentPath(file); !up.empty(); up = fs::ParentPath(up)) {
       if (!acid::IsAcidDirName(fs::BaseName(up))) continue;
       if (files.front().starts_with(up + "/") && files.back().starts_with(up + "/")) continue;
-      return MalformedError(fs::JoinPath(dir, up), "is a base or delta inside another one");
+      return MalformedError(fs::JoinPath(dir, up),
+                            "is a base or delta inside another one, as a copy leaves it");
     }
   }
   return absl::OkStatus();

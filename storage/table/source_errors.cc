@@ -30,7 +30,8 @@ absl::Status MissingIfNotFound(const absl::Status& status, const std::string& di
   if (!absl::IsNotFound(status) || ReasonOf(status) != ErrorReason::kUnspecified) return status;
   return MalformedError(dir,
                         "is missing: the directory was removed outside Skep, or its partition was "
-                        "declared by a transaction that wrote nothing");
+                        "declared by a transaction that wrote nothing; restore it, or create an "
+                        "empty directory to read it as empty");
 }
 
 bool IsDamage(const absl::Status& status) {

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include <absl/functional/function_ref.h>
+
 #include "storage/acid/markers.h"
 #include "storage/acid/obsolete.h"
 #include "storage/fs/location.h"
@@ -46,8 +48,8 @@ class ForeignPlanner {
     return PartitionDirectory(plan_.table.location, write.partition());
   }
 
-  bool HasFile(const v1::ForeignWrite& write, std::string_view name) const {
-    return fs_.Stat(fs::JoinPath(fs::JoinPath(DirectoryOf(write), write.name()), name)).ok();
+  bool HasFile(const v1::ForeignWrite& write, const std::string& dir, std::string_view name) const {
+    return fs_.Stat(fs::JoinPath(fs::JoinPath(DirectoryOf(write), dir), name)).ok();
   }
 
   // Whether it matters that the compaction committed, and the files do not show that it did. Hive's
@@ -55,14 +57,40 @@ class ForeignPlanner {
   bool IsUnclearOutput(const v1::ForeignWrite& write) const {
     const acid::AcidDirName output = NameOf(write);
     if (output.visibility.is_none()) return false;
-    const auto is_input = [&](const fs::DirEntry& entry) {
-      const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
-      return name && acid::Covers(output, *name) && !table::AreOfOneCompaction(output, *name);
+    const auto is_input = [&](const acid::AcidDirName& other) {
+      return acid::Covers(output, other) && !table::AreOfOneCompaction(output, other);
     };
-    return std::ranges::any_of(fs_.List(DirectoryOf(write)).value_or(std::vector<fs::DirEntry>()),
-                               is_input) &&
-           (!HasFile(write, acid::kManifestFile) ||
+    return FindBeside(write, is_input) &&
+           (!HasFile(write, write.name(), acid::kManifestFile) ||
             table::MayBeRebalanced(fs_, fs::JoinPath(DirectoryOf(write), write.name())));
+  }
+
+  std::optional<std::string> FindBeside(
+      const v1::ForeignWrite& write,
+      absl::FunctionRef<bool(const acid::AcidDirName&)> matches) const {
+    for (const fs::DirEntry& entry :
+         fs_.List(DirectoryOf(write)).value_or(std::vector<fs::DirEntry>())) {
+      const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
+      if (name && entry.name != write.name() && matches(*name)) return entry.name;
+    }
+    return std::nullopt;
+  }
+
+  void Adopt(const v1::ForeignWrite& write, const IdSet& ids) {
+    const acid::AcidDirName name = NameOf(write);
+    const auto batch = FindBeside(write, [&](const acid::AcidDirName& other) {
+      return name.max_write_id < plan_.table.next_write_id.value() &&
+             acid::IsStreamingDelta(other) && acid::Covers(other, name) &&
+             !HasFile(write, other.name, acid::kManifestFile);
+    });
+    if (!batch) return Add(write, RepairStep::Action::kAdopt, "you say that it was committed", ids);
+    Add(write,
+        RepairStep::Action::kSetAside,
+        "the batch " + *batch + " has its write id, so no reader would see it");
+    Add(write,
+        RepairStep::Action::kLose,
+        "its rows, which are from write " + FormatRanges(ids) + ", are lost",
+        ids);
   }
 
   void PlanForeign(const v1::ForeignWrite& write) {
@@ -73,7 +101,8 @@ class ForeignPlanner {
     ids.AddRange(is_output ? std::min(next, name.max_write_id) : name.min_write_id,
                  name.max_write_id);
     if (write.kind() == v1::ForeignWrite::KIND_UNFINISHED ||
-        HasFile(write, acid::kUnfinishedFile) || (!is_output && ids.Without(unfinished_).empty()))
+        HasFile(write, write.name(), acid::kUnfinishedFile) ||
+        (!is_output && ids.Without(unfinished_).empty()))
       return Add(write,
                  RepairStep::Action::kSetAside,
                  "its write has an unfinished file, so it did not commit");
@@ -88,7 +117,7 @@ class ForeignPlanner {
     if (committed->empty() || (!is_output && *committed != ids && name.min_write_id < next))
       return Add(write, RepairStep::Action::kSetAside, "you say that it was not committed");
     if (!is_output) plan_.aborted = plan_.aborted.With(ids.Without(*committed));
-    Add(write, RepairStep::Action::kAdopt, "you say that it was committed", *committed);
+    Adopt(write, *committed);
   }
 
   void PlanAborted(const v1::ForeignWrite& write) {

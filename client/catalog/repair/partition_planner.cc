@@ -90,7 +90,7 @@ class PartitionRepair {
       }
     }
     if (problems.empty() && absl::IsNotFound(planned_.Stat(dir_).status()))
-      after_.Create("", "it is missing, and had no rows");
+      after_.Create("", "it is missing");
     if (problems.empty() || after_.changes() != before) return absl::OkStatus();
     return CannotRepair(problems.front().path);
   }

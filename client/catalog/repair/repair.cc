@@ -123,7 +123,9 @@ class TablePlanner {
   absl::Status ChoosePartitions(std::vector<std::string>& names) {
     const std::vector<Column>& keys = table().schema.partition_columns;
     if (keys.empty()) names = {""};
-    if (options_.partition.empty()) return keys.empty() ? absl::OkStatus() : LookBeside(names);
+    const bool is_named = std::ranges::count(names, options_.partition) > 0;
+    if (!is_named) SKEP_RETURN_IF_ERROR(LookBeside(names));
+    if (options_.partition.empty()) return absl::OkStatus();
     const std::string wanted = "/" + NormalizePartitionName(options_.partition, keys);
     std::erase_if(names, [&](const std::string& name) {
       return !fs::IsInside(wanted, "/" + NormalizePartitionName(name, keys));
@@ -151,7 +153,7 @@ class TablePlanner {
     SKEP_RETURN_IF_ERROR(table::WalkPartitions(
         fs_, table().location, table().schema.partition_columns.size(), visit));
     names.insert(names.end(), dropped_.begin(), dropped_.end());
-    if (!options_.strays) return absl::OkStatus();
+    if (!options_.strays || !options_.partition.empty()) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto outside,
                           table::FindFilesOutsidePartitions(fs_, table().location, names));
     for (const table::UnreadFile& file : outside) {

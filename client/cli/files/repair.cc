@@ -199,19 +199,36 @@ class RepairCommandRun {
            (options.accept_loss ? " --accept-loss" : "");
   }
 
+  void AdviseOnQuestions(const RepairPlan& plan) {
+    std::vector<std::string> names;
+    for (const auto& [name, steps] : QuestionsOf(plan)) names.push_back(name);
+    const auto advise = [&](const std::string& condition, const auto& was_committed) {
+      Repair answered = given_;
+      for (const std::string& name : names) {
+        std::string& answers = was_committed(name) ? answered.committed : answered.aborted;
+        answers = WithAnswer(answers, name);
+      }
+      commands_.emplace_back(condition, CommandLine(answered));
+    };
+    std::vector<std::string> doubted = names;
+    const bool has_others = std::erase(doubted, "all") > 0;
+    if (has_others) {
+      advise("If they were committed, as by another system, make them part of the table:",
+             [](const std::string& name) { return name == "all"; });
+    }
+    if (!doubted.empty()) {
+      advise("Only if you know that " + JoinText(doubted, ", ") +
+                 " committed too, of which this store knows nothing:",
+             [](const std::string&) { return true; });
+    }
+    advise("If they were not, or are stale copies, set them aside:",
+           [](const std::string&) { return false; });
+  }
+
   // Says how to go on, if the plan cannot be carried out as it is.
   absl::Status Advise(const RepairPlan& plan) {
     if (HasStep(plan, RepairAction::kAsk)) {
-      Repair kept = given_;
-      Repair dropped = given_;
-      for (const auto& [name, steps] : QuestionsOf(plan)) {
-        kept.committed = WithAnswer(kept.committed, name);
-        dropped.aborted = WithAnswer(dropped.aborted, name);
-      }
-      commands_ = {
-          {"If they were committed, as by another system, make them part of the table:",
-           CommandLine(kept)},
-          {"If they were not, or are stale copies, set them aside:", CommandLine(dropped)}};
+      AdviseOnQuestions(plan);
     } else if (HasStep(plan, RepairAction::kLose) && !given_.accept_loss) {
       SKEP_ASSIGN_OR_RETURN(const std::string replicas,
                             FileAuditor(run_).AdviseOnReplicas(target_.name()));

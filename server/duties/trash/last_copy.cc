@@ -6,7 +6,9 @@
 
 #include "server/duties/checks/content_audit.h"
 #include "storage/acid/obsolete.h"
+#include "storage/base/log.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 
@@ -42,7 +44,11 @@ absl::Status CheckNoLastCopy(fs::FileSystem& fs,
       const auto checksum = table::VerifyFile(fs, FileToVerifyOf(table, row), deletion.poll);
       if (ReasonOf(checksum.status()) == ErrorReason::kCorruptFile) {
         checks.push_back({row});
-        return ChangedFileError(fs, table, row);
+        absl::Status error = ChangedFileError(fs, table, row);
+        Log(LogLevel::kError,
+            "files.damaged",
+            {{"table", ObjectName(table.name, row.partition)}, {"error", MessageOf(error)}});
+        return error;
       }
       SKEP_RETURN_IF_ERROR(checksum.status());
       checks.push_back({row, *checksum});

@@ -26,7 +26,7 @@ absl::Status FileProblem::ToStatus(const std::string& dir,
     case Kind::kUnreadable:
       return WithRemedy(refusal, command);
     case Kind::kMissing:
-      what = fmt::format("is missing{}", recorded_size > 0 ? " or empty" : "");
+      what = fmt::format("is missing{}", recorded_size > 0 ? " or empty" : " or not mounted");
       break;
     case Kind::kResized:
       what = fmt::format("has {} bytes instead of {}", size, recorded_size);

@@ -95,7 +95,9 @@ TEST_F(ReadRowsTest, SaysThatADirectoryIsMissing) {
   ASSERT_THAT(fs_.RemoveTree(partition), IsOk());
   const auto rows = Read();
   EXPECT_THAT(rows, HasReason(ErrorReason::kMalformedDirectory));
-  EXPECT_EQ(MetadataOf(rows.status()), (ErrorMetadata{{"path", partition}}));
+  EXPECT_EQ(MetadataOf(rows.status()),
+            (ErrorMetadata{{"path", partition},
+                           {"remedy", "skepctl repair sales.orders/order_date=2026-10-03"}}));
   EXPECT_THAT(rows,
               HasMessage(AllOf(HasSubstr(partition + " is missing"),
                                HasSubstr("removed outside Skep"),

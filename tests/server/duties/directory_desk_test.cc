@@ -279,7 +279,7 @@ TEST_F(DirectoryDeskTest, ExplainsWhatTheCleanerLeavesForAStranger) {
     ASSERT_THAT(entries, SizeIs(1));
     EXPECT_THAT(entries[0].summary, HasSubstr("stay"));
     EXPECT_THAT(entries[0].summary, HasSubstr(path + " is not named like a data file"));
-    EXPECT_THAT(entries[0].summary, HasSubstr("move it out of the table"));
+    EXPECT_THAT(entries[0].summary, HasSubstr("`skepctl repair sales.t`"));
   }
   EXPECT_TRUE(std::filesystem::exists(path));
   EXPECT_THAT(world_.Compaction(id).error, HasSubstr(path));

@@ -182,7 +182,7 @@ TEST_F(SweeperTest, SuspendsOnlyTheTableWithUnknownWriteIds) {
   world_.InsertOne("p", "k=1");
   RestartOn(backup);
   EXPECT_THAT(TryToWrite("p"), HasReason(ErrorReason::kTableAheadOfStore));
-  EXPECT_THAT(world_.Rows(world_.Open(), "p"), ElementsAre(HasSubstr("skepctl register table")));
+  EXPECT_THAT(world_.Rows(world_.Open(), "p"), ElementsAre(HasSubstr("skepctl repair sales.p")));
   EXPECT_THAT(TryToWrite("t"), IsOk());
   std::filesystem::remove_all(world_.Dir("p", "k=1"));
   SweepFor(minutes(0));
