@@ -87,12 +87,13 @@ class ChecksOnDemand(SlowStorageTest):
         self.stop_daemon()
         foreign = f"warehouse/default.db/{table}/p=1/delta_0000002_0000002_0000/bucket_00000"
         self.server.objects[foreign] = b"ORC", time.time()
-        self.server.inject(f"/{table}/p=1/|PUT .*[.]clock", lambda _: s3_error(403, "AccessDenied"), times=10**6)
+        self.server.inject(f"/{table}/p=1/", lambda _: s3_error(403, "AccessDenied"), times=10**6)
         self.start_daemon()
         self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (2, 2); ROLLBACK")
         self.server.faults.clear()
         wait_for(lambda: f"{table} is ahead" in (self.home / "log").read_text(), "the sweeper")
-        self.assertIn("issued write ids from 2 since", self.fails("--ddl FILE`", "read", f"default.{table}"))
+        self.assertIn("was not written by the transaction that got write id 2",
+                      self.fails(f"`skepctl repair default.{table}`", "read", f"default.{table}"))
         del self.server.objects[foreign]
         wait_for(lambda: self.try_ctl("read", f"default.{table}").returncode == 0, "the next check")
 
@@ -132,18 +133,17 @@ class ForeignWrites(SlowStorageTest):
 
         foreign = self.create_with_foreign_delta("private")
         self.stop_daemon()
-        self.enterContext(mock.patch.object(self.server, "serve", deny_daemon))
         self.enterContext(mock.patch.dict(self.env, AWS_ACCESS_KEY_ID="client"))
-        self.start_daemon()
-        self.fails("has write id 2", "read", "default.private")
-        self.ctl("sql", "BEGIN; INSERT INTO private VALUES (9, 2); ROLLBACK; INSERT INTO private VALUES (3, 1)")
-        self.assertEqual(self.ctl("sql", "-o", "hive", "SELECT k FROM private WHERE p = 2"), "2\n")
-        self.fails("before this server issued write id 2", "read", "default.private")
-        self.start_remote_worker(env=self.env)
-        wait_for(lambda: "1 active" in self.ctl("status"), "the worker")
-        compacted = self.try_ctl("compact", "default.private/p=1", "--type", "major", "--wait")
-        self.assertIn("before this server issued write id 2", compacted.stdout + compacted.stderr)
+        with mock.patch.object(self.server, "serve", deny_daemon):
+            self.start_daemon()
+            self.fails("has write id 2", "read", "default.private")
+            self.ctl("sql", "BEGIN; INSERT INTO private VALUES (9, 2); ROLLBACK; INSERT INTO private VALUES (3, 1)")
+            self.assertEqual(self.keys("default.private"), [1, 2, 3])
+        self.try_ctl("check", "default.private")
+        self.fails("was not written by the transaction that got write id 2", "read", "default.private")
+        self.assertIn(foreign, self.server.objects)
         del self.server.objects[foreign]
+        wait_for(lambda: self.try_ctl("check", "default.private").returncode == 0, "the next check")
         self.assertEqual(self.keys("default.private"), [1, 2, 3])
 
 
@@ -162,67 +162,47 @@ class Queries(SlowStorageTest):
 
 
 class LargeTable(SlowStorageTest):
-    def create_and_kill(self, name: str) -> tuple[str, str]:
-        table, location = f"default.{name}", f"{self.warehouse.root}/default.db/{name}"
-        self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
-        self.ctl("drop", "table", table, "--yes")
-        with self.server.lock:
-            self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
-        self.ctl("register", "table", table, location, "--timeout", "2m")
-        self.kill_at_watermark(location, 1)
-        return table, location
-
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
         subprocess.run([SKEPCTL, "sql", "-q", "CREATE TABLE other (k int); INSERT INTO other VALUES (1); INSERT INTO other VALUES (20)"],
                        env=cls.env, check=True)
 
-    def add_foreign_delta(self, partition: str) -> None:
-        """Writes it early in a second, so that the daemon can start within the same one."""
-        time.sleep(-time.time() % 1)
+    def create_and_stop(self, name: str) -> str:
+        table, location = f"default.{name}", f"{self.warehouse.root}/default.db/{name}"
+        self.ctl("sql", f"CREATE TABLE {table} (k int) PARTITIONED BY (p int); INSERT INTO {table} VALUES (7, 0)")
+        self.ctl("drop", "table", table, "--yes")
         with self.server.lock:
-            self.server.objects.update({key.replace("/other/", f"/{partition}/"): (data, time.time())
-                                        for key, (data, _) in self.server.objects.items() if "/other/delta_0000002" in key})
+            self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
+        self.ctl("register", "table", table, location, "--timeout", "2m")
+        self.stop_daemon()
+        return table
+
+    def add_foreign_delta(self, partition: str) -> None:
+        with self.server.lock:
+            self.server.objects.update({key.replace("/other/", f"/{partition}/"): value
+                                        for key, value in self.server.objects.items() if "/other/delta_0000002" in key})
+
+    def markers(self) -> dict:
+        with self.server.lock:
+            return {key: data for key, (data, _) in self.server.objects.items() if ".skep-warehouse" in key}
 
     def test_only_a_read_waits_for_the_partitions_that_the_store_does_not_know(self) -> None:
-        table, _ = self.create_and_kill("grown")
+        table = self.create_and_stop("grown")
         self.add_foreign_delta("grown/p=new")
         _, released = self.stall_all("prefix=.*/grown/p=new/(&|$)")
         self.start_daemon()
         self.ctl("sql", f"INSERT INTO {table} VALUES (8, '1')")
-        read = ("sql", f"SELECT k FROM {table} WHERE p = 'new'")
+        read = ("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p = 'new'")
         times_out(self.try_ctl, "has not been checked", *read)
         released.set()
-        self.fails("TABLE_AHEAD_OF_STORE", *read)
-        self.ctl("drop", "table", table, "--yes")
-
-    def test_a_denied_path_does_not_hide_a_reused_write_id(self) -> None:
-        table, location = self.create_and_kill("denied")
-        self.add_foreign_delta("denied/p=5")
-        self.stall_all("prefix=.*/denied/p=999/(&|$)")
-        self.start_daemon()
-        self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (8, '1'); ROLLBACK")
-        self.kill_at_watermark(location, 2)
-        read = ("sql", f"SELECT k FROM {table} WHERE p = '5'")
-        for pattern, error in (("/denied/p=5/delta", "let skepd read that path"), ("skep-warehouse", "TABLE_AHEAD_OF_STORE")):
-            self.server.faults.clear()
-            self.server.inject(pattern, lambda _: s3_error(403, "AccessDenied"), times=10**6)
-            self.start_daemon()
-            self.fails(error, *read)
-            self.daemon.stop(signal.SIGKILL)
-        self.server.faults.clear()
-        self.server.inject("/denied/p=5/", lambda _: s3_error(403, "AccessDenied"), times=10**6)
-        self.start_daemon()
-        self.ctl("compact", f"{table}/p=0", "--type", "major", "--timeout", "2m")  # waits for the check
-        self.stop_daemon()
-        self.server.faults.clear()
-        self.start_daemon()
-        self.fails("TABLE_AHEAD_OF_STORE", *read)
+        self.fails(f"`skepctl repair {table}", *read)
+        self.ctl("repair", table, "--committed", "all", "--yes")
+        self.assertEqual(self.ctl(*read), "20\n")
         self.ctl("drop", "table", table, "--yes")
 
     def test_a_foreign_delta_survives_an_aborted_write_with_its_id(self) -> None:
-        table, location = self.create_and_kill("shared")
+        table = self.create_and_stop("shared")
         self.add_foreign_delta("shared/p=5")
         _, released = self.stall_all("prefix=.*/shared/p=999/(&|$)")
         self.start_daemon()
@@ -230,28 +210,23 @@ class LargeTable(SlowStorageTest):
         times_out(self.try_ctl, "has not been checked", "compact", f"{table}/p=0", "--type", "major")
         self.assertIn("STORE_BUSY", self.try_ctl("sql", f"DROP TABLE {table}", "--timeout", "8s").stderr)
         self.assertNotIn("EXCLUSIVE", self.ctl("show", "locks"))
-        self.kill_at_watermark(location, 3)
+        self.daemon.stop(signal.SIGKILL)
         self.start_daemon()
-        self.fails("before this server issued write id 2", "sql", f"INSERT OVERWRITE TABLE {table} PARTITION (p = '5') VALUES (9)")
+        self.fails("was not written by the transaction that got write id 2", "sql", f"SELECT k FROM {table} WHERE p = '5'")
         released.set()
-
-        ddl = self.file(self.ctl("sql", f"SHOW CREATE TABLE {table}"))
-        self.ctl("drop", "table", table, "--yes")
-        register = ("register", "table", table, location, "--ddl", ddl, "--timeout", "2m")
-        write_ids = self.fails("p=1/delta_0000002_0000002_0000, p=5/delta_0000002_0000002_0000", *register).split(" if they did commit")[0].split()[-1]
-        with self.server.lock:
-            self.server.objects = {key: value for key, value in self.server.objects.items() if "/shared/p=1/delta" not in key}
-        self.ctl(*register, "--write-ids", write_ids)
+        self.ctl("repair", table, "--committed", "2", "--yes")
         self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '1', '5')"), "127\n")
         self.ctl("drop", "table", table, "--yes")
 
     def test_the_first_write_waits_for_the_check_unless_the_store_is_known_to_be_current(self) -> None:
-        table, location = self.create_and_kill("large")
+        table = self.create_and_stop("large")
         shutil.copytree(self.home / "store", self.home / "older")
+        markers = self.markers()
         _, released = self.stall_all("prefix=.*/p=999/(&|$)")
         self.start_daemon()
         self.ctl("sql", f"INSERT INTO {table} VALUES (8, '998')")
-        self.kill_at_watermark(location, 2)
+        wait_for(lambda: self.markers() != markers, "the root's next marker")
+        self.daemon.stop(signal.SIGKILL)
 
         shutil.rmtree(self.home / "store")
         (self.home / "older").rename(self.home / "store")
@@ -261,21 +236,12 @@ class LargeTable(SlowStorageTest):
         times_out(self.try_ctl, "has not been checked", *insert)
         released.set()
         self.fails("TABLE_AHEAD_OF_STORE", *insert)
-
-        self.stop_daemon()
-        with self.server.lock:
-            self.server.objects = {key: value for key, value in self.server.objects.items() if "/p=998/delta" not in key}
-        self.start_daemon()
+        self.ctl("repair", table, "--committed", "all", "--yes")
         self.ctl(*insert)
 
         self.stall_all("prefix=[^&]*/large/(&|$)")
-        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p = '0'"), "16\n")
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT sum(k) FROM {table} WHERE p IN ('0', '998')"), "24\n")
         self.server.faults.pop()  # only the sweeper may have met it
-
-    def kill_at_watermark(self, location: str, write_id: int) -> None:
-        start = f"{location}\nwrite id {write_id}\n".encode()
-        wait_for(lambda: any(data.startswith(start) for data, _ in list(self.server.objects.values())), "the watermark")
-        self.daemon.stop(signal.SIGKILL)
 
 
 class Stops(SlowStorageTest):

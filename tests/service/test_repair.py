@@ -1,0 +1,358 @@
+"""`skepctl repair` in the situations that test_repair_seeds.py does not generate, and the keeping of the last good copy."""
+
+import json
+import os
+import pty
+import shlex
+import shutil
+import subprocess
+from unittest import mock
+
+from harness import SKEPCTL, wait_for
+from repair_model import Disk, encode
+from secure_daemon import SecureDaemonTest
+from sql_harness import SqlTest
+from test_checksums import flip
+from test_recorded_files import FilesCase
+from test_repair_seeds import commands_in
+
+
+class RepairCase(FilesCase):
+    daemon_options: tuple = ()
+
+    def setUp(self):
+        super().setUp()
+        self.table, self.place = f"{self.database}.a", Disk(self.path("a"))
+
+    def fill(self, table="a", options=""):
+        self.sql(f"CREATE TABLE {table} (k int, v int) {options}; INSERT INTO {table} VALUES (1, 0); INSERT INTO {table} VALUES (2, 0)")
+
+    def add_foreign(self, write_id, k, partition="."):
+        directory = f"{partition}/delta_{write_id:07}_{write_id:07}_0000"
+        self.place.put(f"{directory}/bucket_00000", encode("ORC", [(k, 0)], write_id))
+        return self.path("a") / directory
+
+    def set_aside(self, table="a"):
+        return sorted(path.split("/set-aside/")[1].partition("/")[2] for path in Disk(self.path(table)).files() if "/set-aside/" in path)
+
+    def findings(self, *options):
+        listed = json.loads(self.try_ctl("doctor", "--json", *options).stdout)["findings"]
+        return [finding for finding in listed if f"{self.database}." in finding["problem"]]
+
+    def properties(self):
+        return json.loads(self.ctl("describe", self.table, "--json"))["table"]["properties"]
+
+
+class Dialogue(RepairCase):
+    def answer(self, answers, *args):
+        """Runs a repair whose input is a terminal."""
+        terminal, child = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, child)
+        os.write(terminal, "".join(answer + "\n" for answer in answers).encode())
+        return subprocess.run([SKEPCTL, "repair", self.table, *args], env=self.env, stdin=child, capture_output=True,
+                              encoding="utf-8", timeout=120, check=False)
+
+    def test_a_plan_is_carried_out_only_after_a_yes(self):
+        self.fill()
+        self.place.put("README.txt", b"text")
+        before = self.place.files()
+        self.fails("--yes", "repair", self.table)
+        for answer in ("n", ""):
+            done = self.answer([answer])
+            self.assertIn("set aside  README.txt", done.stdout)
+            self.assertIn("nothing was changed", done.stderr)
+            self.assertEqual((done.returncode, self.place.files()), (1, before))
+        self.assertEqual(self.answer(["y"]).returncode, 0)
+        self.assertEqual((self.ids("a"), self.set_aside()), ([1, 2], ["README.txt"]))
+
+    def test_it_asks_whether_an_unknown_write_was_committed(self):
+        self.fill()
+        for write_id, answer, rows in ((3, "n", [1, 2]), (4, "y", [1, 2, 4])):
+            directory = self.add_foreign(write_id, write_id)
+            done = self.answer([answer, "y"])
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertRegex(done.stderr, f"(?s){directory.name}.*Were these committed.*Carry out")
+            self.assertEqual(self.ids("a"), rows)
+        self.assertEqual(self.set_aside(), ["delta_0000003_0000003_0000/bucket_00000"])
+
+    def test_a_yes_does_not_accept_a_loss(self):
+        self.fill()
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        done = self.answer(["y", "y"])
+        self.assertEqual((done.returncode, commands_in(done.stdout)), (8, [["repair", self.table, "--accept-loss"]]))
+        self.select_fails("is missing", "a")
+
+    def test_json(self):
+        def repair(code, *options):
+            done = self.try_ctl("repair", self.table, "--json", *options)
+            self.assertEqual(done.returncode, code, done.stderr)
+            return json.loads(done.stdout)
+
+        self.fill()
+        self.assertEqual(repair(0), {"steps": [], "done": True, "dryRun": False, "setAside": [], "commands": []})
+        file = "delta_0000002_0000002_0000/bucket_00000"
+        self.place.put(file, b"ORC")
+        planned = repair(0, "--dry-run")
+        self.assertEqual([(step["action"], step["path"], step["writeIds"]) for step in planned["steps"][:2]],
+                         [("set aside", file, ""), ("lose", file, "2")])
+        self.assertEqual((planned["done"], planned["dryRun"]), (False, True))
+        self.assertEqual(repair(8, "--yes"), {**planned, "dryRun": False})
+        self.assertEqual(planned["commands"], [f"skepctl repair {self.table} --accept-loss"])
+        done = repair(0, "--yes", "--accept-loss")
+        self.assertEqual((done["steps"], done["done"], done["commands"]), (planned["steps"], True, []))
+        self.assertIn((file, b"ORC"), [one for place in done["setAside"] for one in Disk(place).files().items()])
+        self.assertEqual(self.ids("a"), [1])
+
+    def test_the_quick_doctor_leaves_out_large_tables_until_a_reader_reports(self):
+        self.fill("small")
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 0);"
+                 "ALTER TABLE a ADD " + " ".join(f"PARTITION (p={p})" for p in range(1, 1001)))
+        self.assertEqual(self.findings(), [])
+        self.one("small", "delta_0000001_*/b*").unlink()
+        self.assertEqual([one["command"] for one in self.findings("--quick")], [f"skepctl repair {self.database}.small"])
+        self.assertIn("without --quick", self.try_ctl("doctor", "--quick").stderr)
+        self.place.put("p=0/README.txt", b"text")
+        self.select_fails("README.txt", "a")
+        wait_for(lambda: any(self.table in one["command"] for one in self.findings("--quick")), "the reader's report")
+
+
+class OtherWriters(RepairCase):
+    def test_an_open_insert_survives_a_repair(self):
+        self.fill()
+        self.compact(self.table, "major")
+        writer = self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (3, 0)")
+        self.one("a", "base_*/bucket_00000").unlink()
+        self.ctl("repair", self.table, "--yes")
+        self.assertEqual(self.ids("a"), [1, 2])
+        self.send(writer, "INSERT INTO a VALUES (4, 0); COMMIT")
+        self.assertEqual((self.ids("a"), self.findings()), ([1, 2, 3, 4], []))
+
+    def test_a_commit_between_the_plan_and_the_answer_is_kept(self):
+        self.fill()
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        terminal, child = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, child)
+        repair = self.enterContext(subprocess.Popen([SKEPCTL, "repair", self.table, "--accept-loss"], env=self.env,
+                                                    stdin=child, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(repair.kill)
+        self.assertIn("Plan for", repair.stdout.readline())
+        self.sql("INSERT INTO a VALUES (3, 0)")
+        os.write(terminal, b"y\n")
+        _, error = repair.communicate()
+        self.assertEqual(repair.returncode, 0, error)
+        self.assertEqual(self.ids("a"), [2, 3])
+
+    def test_an_open_delete_does_not_commit_after_a_loss(self):
+        self.fill()
+        writer = self.start()
+        self.send(writer, "BEGIN; DELETE FROM a WHERE k = 2")
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        self.ctl("repair", self.table, "--yes", "--accept-loss")
+        self.assertIn("WRITE_CONFLICT", writer.communicate("COMMIT;")[1])
+        self.assertEqual(self.ids("a"), [2])
+
+    def test_a_writer_leaves_a_foreign_delta_with_its_own_write_id(self):
+        for definition, partition, value in (("", ".", ""), ("PARTITIONED BY (p int)", "p=1", ", 1")):
+            with self.subTest(partition=partition):
+                self.setUp()
+                self.sql(f"CREATE TABLE a (k int, v int) {definition}; INSERT INTO a VALUES (1, 0{value})")
+                foreign = self.add_foreign(2, 9, partition)
+                content = Disk(foreign).files()
+                done = self.try_sql(f"INSERT INTO a VALUES (2, 0{value})")
+                self.assertNotEqual(done.returncode, 0)
+                self.fill("other")
+                self.compact(f"{self.database}.other", "major")  # the cleaner has had its turn
+                self.assertEqual(Disk(foreign).files(), content)
+                self.assertTrue(self.findings())
+                (command,) = commands_in(done.stderr)
+                while (done := self.try_ctl(*command, "--yes")).returncode == 8:
+                    self.assertNotEqual(command, command := commands_in(done.stdout)[0])
+                self.sql(f"INSERT INTO a VALUES (2, 0{value})")
+                self.assertEqual((self.ids("a"), self.findings()), ([1, 2, 9], []))
+                self.tearDown()
+
+
+class Strays(RepairCase):
+    def test_they_are_set_aside_on_request_except_for_another_formats_log(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1)")
+        strays = {"export.csv": b"1\n", "p=1/.hive-staging_1/000000_0": b"2\n"}
+        self.place.add({**strays, "_delta_log/0.json": b"{}"})
+        self.assertIn("nothing to repair", self.ctl("repair", self.table, "--yes"))
+        writer = self.start()
+        self.send(writer, "BEGIN; INSERT INTO a VALUES (2, 2)")
+        refused = self.try_ctl("repair", self.table, "--strays", "--yes")
+        self.assertIn("stray files stay while a transaction writes", refused.stderr)
+        self.assertEqual(self.set_aside(), [])
+        self.send(writer, "COMMIT")
+        self.ctl("repair", self.table, "--strays", "--yes")
+        self.assertEqual(self.set_aside(), [".hive-staging_1/000000_0", "export.csv"])
+        self.assertEqual((self.ids("a"), self.place.files()["_delta_log/0.json"]), ([1, 2], b"{}"))
+
+    def test_what_keeps_a_dropped_partition_from_going_is_set_aside(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 2)")
+        reader = self.start()
+        self.send(reader, "START TRANSACTION READ ONLY; SELECT * FROM a WHERE p = 1")
+        self.sql("ALTER TABLE a DROP PARTITION (p=2)")
+        self.place.put("p=2/README.txt", b"text")
+        self.send(reader, "COMMIT")
+        wait_for(self.findings, "the finding")
+        self.ctl(*shlex.split(self.findings()[0]["command"])[1:], "--yes")
+        self.assertEqual(self.set_aside(), ["p=2/README.txt"])
+        wait_for(lambda: not self.findings() and not list(self.path("a").glob("p=2/delta_*")), "the cleaner")
+        self.sql("INSERT INTO a VALUES (3, 2)")
+        self.assertEqual((self.ids("a"), self.set_aside(), self.findings()), ([1, 3], ["p=2/README.txt"], []))
+
+
+class Adoption(RepairCase):
+    def test_it_keeps_the_definition_and_the_positions_of_streams(self):
+        def stream(lines):
+            self.ctl("ingest", self.table, "--format", "csv", "--commit-every", "1", "--batch-size", "1", "--source", "s",
+                     stdin="k,v\n" + lines)
+
+        self.sql("CREATE TABLE a (k int NOT NULL COMMENT 'key', v int DEFAULT 7) TBLPROPERTIES ('owner.team'='x')")
+        stream("1,0\n2,0\n")
+        definition, properties = self.sql("SHOW CREATE TABLE a"), self.properties()
+        self.assertIn("_meta.ingest.s", properties)
+        self.add_foreign(8, 9)
+        done = self.try_ctl("repair", self.table, "--committed", "all", "--yes")
+        self.assertIn("positions of streams stay", done.stderr)
+        self.assertEqual((self.sql("SHOW CREATE TABLE a"), self.properties()), (definition, properties))
+        stream("1,0\n2,0\n3,0\n")
+        self.assertEqual(self.ids("a"), [1, 2, 3, 9])
+
+    def test_a_daemon_on_an_old_copy_of_its_store(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 2); INSERT INTO a VALUES (3, 1)")
+        self.stop_daemon()
+        shutil.copytree(self.home / "store", self.home / "old")
+        self.start_daemon()
+        self.sql("INSERT INTO a VALUES (4, 1), (5, 3); DELETE FROM a WHERE k = 1")
+        self.compact(f"{self.table}/p=1", "major")
+        self.sql("UPDATE a SET k = 6 WHERE k IN (2, 3)")
+        self.stop_daemon()
+        shutil.rmtree(self.home / "store")
+        (self.home / "old").rename(self.home / "store")
+        self.start_daemon()
+        (command,) = commands_in(self.select_fails("TABLE_AHEAD_OF_STORE", "a"))
+        self.assertTrue(self.findings())
+        self.ctl(*commands_in(self.try_ctl(*command, "--yes").stdout)[0], "--yes")
+        self.assertEqual((self.ids("a"), self.findings(), self.set_aside()), ([4, 5, 6, 6], [], []))
+        self.sql("DELETE FROM a WHERE k = 4; INSERT INTO a VALUES (7, 3)")
+        self.compact(self.table, "major")
+        self.assertEqual(self.ids("a"), [5, 6, 6, 7])
+
+
+class LastGoodCopy(RepairCase):
+    def compacted(self, table):
+        self.fill(table)
+        self.compact(f"{self.database}.{table}", "major")
+
+    def trash(self, table):
+        return sorted(path.parent.name for path in self.path(table).glob(".skep-trash/*-replaced/*/bucket_00000"))
+
+    def setUp(self):
+        """The table `intact` shows when the trash has been dealt with."""
+        super().setUp()
+        self.compacted("a")
+        self.compacted("intact")
+        self.inputs = self.trash("a")
+        self.assertEqual(len(self.inputs), 2)
+        flip(self.one("a", "base_*/bucket_00000"), at=10)
+
+    def assert_repairable(self):
+        wait_for(lambda: self.findings("--quick"), "the finding")
+        self.assertEqual(self.trash("a"), self.inputs)
+        self.ctl("repair", self.table, "--yes")
+        self.assertEqual(self.ids("a"), [1, 2])
+
+    def restart(self, *options):
+        self.stop_daemon()
+        with mock.patch.object(type(self), "daemon_options", options):
+            self.start_daemon()
+
+    def test_past_the_retention_and_what_is_set_aside_never_expires(self):
+        self.addCleanup(self.restart)
+        self.restart("--cleaner.trash-retention", "1s", "--scrub.enabled", "false")
+        wait_for(lambda: not self.trash("intact") and "has damaged" in self.log().split("daemon.start")[-1], "the expiry")
+        self.assert_repairable()
+        set_aside = self.set_aside()
+        self.assertTrue(set_aside)
+        self.compact(self.table, "major")
+        wait_for(lambda: not self.trash("a"), "the expiry")
+        self.ctl("trash", "empty", self.table, "--yes")
+        self.assertEqual(self.set_aside(), set_aside)
+        erased = self.try_ctl("erase", self.table, "--where", "k = 1", "--yes")
+        self.assertEqual(erased.returncode, 8, erased.stderr)
+        self.assertRegex(erased.stdout, r"remains.*\.skep-trash/set-aside")
+        self.assertEqual((self.ids("a"), self.set_aside()), ([2], set_aside))
+
+    def test_under_trash_empty(self):
+        done = self.try_ctl("trash", "empty", self.database, "--yes")
+        self.assertEqual((done.returncode, self.trash("intact")), (8, []), done.stdout + done.stderr)
+        self.assert_repairable()
+
+    def test_under_a_limit(self):
+        self.addCleanup(self.ctl, "trash", "limit", "none", "--yes")
+        self.try_ctl("trash", "limit", "1B", "--yes")
+        wait_for(lambda: not self.trash("intact"), "the limit")
+        self.assert_repairable()
+
+    def test_under_an_erasure(self):
+        done = self.try_ctl("erase", self.table, "--where", "false", "--yes", "--timeout", "60s")
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertTrue(commands_in(done.stdout + done.stderr), done.stdout + done.stderr)
+        self.assert_repairable()
+
+
+class Replica(RepairCase):
+    def test_it_gets_its_files_back_from_the_source_and_nothing_else(self):
+        site = type("Source", (SqlTest,), {})
+        self.addCleanup(site.doClassCleanups)
+        site.setUpClass()
+        source = site()
+        source.ctl("create", "database", self.database)
+        source.ctl("sql", "-d", self.database, "CREATE TABLE a (k int, v int); INSERT INTO a VALUES (1, 0); INSERT INTO a VALUES (2, 0)")
+        replicate = ("replicate", f"{self.database}.*", "--to", self.env["SKEP_ENDPOINT"])
+        source.ctl(*replicate)
+        flip(self.one("a", "delta_0000001_*/bucket_00000"), at=10)
+        shutil.rmtree(self.one("a", "delta_0000002_*"))
+        before = self.place.files()
+        refused = self.try_ctl("repair", self.table, "--yes", "--accept-loss")
+        self.assertIn("give the directory of its source as --from", refused.stderr)
+        self.assertEqual((refused.returncode, self.place.files()), (4, before))
+        self.ctl("repair", self.table, "--yes", "--from", source.home / "warehouse")
+        self.assertEqual(self.ids("a"), [1, 2])
+
+        self.place.put("000000_0", encode("ORC", [(9, 0)]))
+        self.assertIn("the table is a replica", self.ctl("repair", self.table, "--yes", "--committed", "all"))
+        source.ctl("sql", f"INSERT INTO {self.table} VALUES (3, 0)")
+        source.ctl(*replicate)
+        self.assertEqual(self.ids("a"), [1, 2, 3])
+
+        shutil.rmtree(source.home / f"warehouse/{self.database}.db/a")
+        source.ctl("repair", self.table, "--yes", "--from", self.path("a"))
+        self.assertEqual([row["k"] for row in source.read(self.table)], [1, 2, 3])
+
+
+class Roles(SecureDaemonTest, RepairCase):
+    def assert_only_an_operator_may(self, *options):
+        before = self.place.files()
+        for role in ("reader", "writer"):
+            done = self.try_ctl("repair", self.table, "--yes", *options, "--token-file", self.home / f"{role}.token")
+            self.assertIn("needs the operator role", done.stderr)
+            self.assertEqual((done.returncode, self.place.files()), (5, before))
+        self.ctl("repair", self.table, "--yes", *options, "--token-file", self.home / "operator.token")
+
+    def test_adopting(self):
+        self.fill()
+        self.add_foreign(3, 9)
+        self.assert_only_an_operator_may("--committed", "all")
+        self.assertEqual(self.ids("a"), [1, 2, 9])
+
+    def test_accepting_a_loss(self):
+        self.fill()
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        self.assert_only_an_operator_may("--accept-loss")
+        self.assertEqual(self.ids("a"), [2])
