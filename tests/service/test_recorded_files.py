@@ -3,6 +3,8 @@
 import contextlib
 import json
 import os
+import re
+import shlex
 import shutil
 import signal
 import sqlite3
@@ -25,6 +27,11 @@ class FilesCase(MonitorTest):
 
     def select_fails(self, message, table):
         return self.fails(message, "sql", "-d", self.database, f"SELECT k FROM {table}")
+
+    def follow(self, advice, *options):
+        """Runs the repair that an error advises, and returns its plan."""
+        (command,) = re.findall(r"run `skepctl (repair [^`]+)`", advice)
+        return self.ctl(*shlex.split(command), "--yes", *options)
 
     def stored(self, query, table):
         with contextlib.closing(sqlite3.connect(f"file:{self.home}/store/skep.db?mode=ro", uri=True)) as store:
@@ -50,8 +57,10 @@ class DamageTest(FilesCase):
     def moved_away(self, path):
         aside = self.home / f"aside{next(self.names)}"
         path.rename(aside)
-        yield aside
-        aside.rename(path)
+        try:
+            yield aside
+        finally:
+            aside.rename(path)
 
     def test_every_missing_directory_and_file_stops_reads_until_it_is_back(self):
         self.sql("CREATE TABLE a (k int) CLUSTERED BY (k) INTO 2 BUCKETS;"
@@ -65,7 +74,7 @@ class DamageTest(FilesCase):
         self.assertEqual(len(files), 6, files)
         for path in [*files, *{file.parent for file in files}]:
             with self.subTest(path=path), self.moved_away(path):
-                self.assertIn("accept-files", self.select_fails(f"{path} is missing", "a"))
+                self.assertIn(f"`skepctl repair {self.database}.a`", self.select_fails(f"{path} is missing", "a"))
         self.assertEqual(self.ids("a"), list(range(3, 13)))
 
     def test_a_file_of_another_size_stops_reads_in_every_format(self):
@@ -137,7 +146,7 @@ class DamageTest(FilesCase):
         self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
         self.compact(table, "major")
         shutil.rmtree(self.one("a", "base_*"))
-        self.select_fails("skepctl trash list", "a")
+        self.select_fails("is missing", "a")
         (batch,) = json.loads(self.ctl("trash", "list", table, "--json"))["batches"]
         self.ctl("trash", "restore", table, batch["batch"])
         with self.moved_away(self.one("a", "delta_0000001_*")):
@@ -233,8 +242,8 @@ class DamageTest(FilesCase):
         short = self.one("a", "p=1/delta_0000002_*/0*")
         os.truncate(short, 2)
         shutil.rmtree(self.one("a", "p=2/delta_0000002_*"))
-        self.fails("move it out and accept", "accept-files", table, "--yes")
-        short.unlink()
+        advice = self.fails(f"{short} is not accepted: it has 2 bytes instead of 6", "accept-files", table, "--yes")
+        self.assertIn("from write 2, are lost", self.follow(advice, "--accept-loss"))
         self.ctl("accept-files", table, "--yes")
         self.assertEqual(self.ids("a"), [1, 2])
 
@@ -301,7 +310,12 @@ class DamageTest(FilesCase):
             for marker in ("_skep_outputs", "_skep_rebalance"):  # as release 0.2.0 wrote it
                 (base / marker).unlink(missing_ok=True)
             (base / "bucket_00001").unlink()
-            self.assertEqual("Nothing is lost" in self.select_fails("is missing", kind), kind == "major")
+            advice = self.select_fails("is missing", kind)
+            accepted = self.try_ctl("accept-files", f"{self.database}.{kind}", "--yes")
+            self.assertEqual("nothing need be lost" in accepted.stderr, kind == "major", accepted.stderr)
+            if kind == "major":
+                self.follow(advice)
+                self.assertEqual(self.ids(kind), list(range(1, 9)))
 
     def test_a_worker_that_lost_its_claim_cannot_install_after_an_accept(self):
         self.sql("CREATE TABLE a (k int); INSERT INTO a VALUES (1); INSERT INTO a VALUES (2)")
@@ -343,10 +357,8 @@ class DamageTest(FilesCase):
             self.sql(f"CREATE TABLE {name} (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO {name} VALUES (1);"
                      f"INSERT INTO {name} VALUES (2); DELETE FROM {name} WHERE k = 1; ALTER TABLE {name} COMPACT '{kind}' AND WAIT")
             self.one(name, lost).unlink()
-            advice = self.fails("Nothing is lost", "accept-files", f"{self.database}.{name}", "--yes")
-            for output in self.path(name).glob("*_v*"):
-                self.assertIn(output.name, advice)
-                shutil.rmtree(output)
+            self.follow(self.fails("nothing need be lost", "accept-files", f"{self.database}.{name}", "--yes"))
+            self.assertEqual(list(self.path(name).glob("*_v*")), [])
             self.assertEqual(self.ids(name), [2])
 
     def test_a_delta_with_a_hive_3_name_counts_before_its_compaction_commits(self):

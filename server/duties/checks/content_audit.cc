@@ -9,6 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/record/acceptance.h"
 
 namespace skep::duties {
 namespace {
@@ -109,7 +110,8 @@ class ContentAudit {
                       const table::FileProblem& problem) {
     file.checksum.reset();
     if (!problem.CanBeAccepted() || IsChecksumMismatch(table::VerifyFile(fs_, file).status())) {
-      return problem.ToStatus(DirectoryOfRow(table_, row), table_.name, row.partition);
+      return table::RefuseAcceptance(
+          problem, DirectoryOfRow(table_, row), table_.name, row.partition);
     }
     SKEP_ASSIGN_OR_RETURN(const auto opened, fs_.OpenForRead(file.path));
     SKEP_ASSIGN_OR_RETURN(const uint32_t checksum, fs::ChecksumOf(*opened, file.size));

@@ -15,6 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/checks/reader_check.h"
 #include "storage/model/errors.h"
+#include "storage/table/record/acceptance.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -346,7 +347,7 @@ absl::Status AskReader(fs::FileSystem& fs,
   const std::string dir = PartitionDirectory(table.location, record.partition);
   SKEP_ASSIGN_OR_RETURN(table::ScanOptions options, table::ScanOptionsFor(table));
   options.record = record;
-  const absl::Status refusal =
+  absl::Status refusal =
       compact::OpenAsReader(fs, dir, view.write_ids, VisibilityOf(table, view.txns), options)
           .status();
   // A file that is gone may be the work of the cleaner, like any other problem.
@@ -367,7 +368,9 @@ absl::Status PrepareAcceptance(fs::FileSystem& fs,
     const auto has_it = [&](const std::string& path) {
       return fs::IsInside("/" + path, "/" + problem.path);
     };
-    if (planned.empty() ? !problem.CanBeAccepted() : std::ranges::none_of(planned, has_it))
+    if (planned.empty() && !problem.CanBeAccepted())
+      return table::RefuseAcceptance(problem, dir, table.name, audit.update.partition);
+    if (!planned.empty() && std::ranges::none_of(planned, has_it))
       return problem.ToStatus(dir, table.name, audit.update.partition);
   }
   return is_present ? absl::OkStatus() : CreatePartitionDirectory(fs, table, dir);
