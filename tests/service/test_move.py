@@ -11,6 +11,7 @@ from harness import SKEPCTL, wait_for
 from mock_s3 import MockS3, s3_error
 from mock_webhdfs import MockWebHdfs
 from remote_harness import FaultTest
+from repair_model import encode
 from secure_daemon import Client
 from sql_harness import SqlTest
 from test_restore import RestoreCase
@@ -84,27 +85,34 @@ class MoveTest(MoveCase):
         self.assertFalse(self.old.exists())
 
     def write_foreign_delta(self, partition):
-        return shutil.copytree(self.old / "a/p=2/delta_0000001_0000001_0000", self.old / f"a/{partition}/delta_0000003_0000003_0000")
+        """Returns where it is after the move."""
+        name = f"a/{partition}/delta_0000003_0000003_0000"
+        (self.old / name).mkdir(parents=True)
+        (self.old / name / "bucket_00000").write_bytes(encode("ORC", [(8, 0)], 3))
+        return self.new / name
 
-    def await_refusal(self):
-        dry_run = ("move", "table", self.table, self.new / "a", "--dry-run")
-        wait_for(lambda: "is ahead of the store" in self.try_ctl(*dry_run).stderr, "the suspension")
+    def fill_for_foreign_delta(self):
+        self.sql("CREATE TABLE a (k int, v int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 0, 1); INSERT INTO a VALUES (2, 0, 2)")
 
-    def test_the_write_of_another_system_is_not_copied_into_place(self):
-        self.fill()
+    def assert_refused_until_adopted(self, foreign):
+        self.assertEqual(self.place("a"), self.new / "a")
+        shutil.rmtree(self.old)
+        for statement in (f"INSERT INTO {self.table} VALUES (7, 0, 1)", f"SELECT k FROM {self.table}"):
+            self.assertIn(f"`skepctl repair {self.table}`", self.fails(f"{foreign} has write id 3", "sql", statement))
+        self.ctl("repair", self.table, "--committed", "all", "--yes")
+        self.assertEqual(self.sql("SELECT k FROM a ORDER BY k"), [[1], [2], [8]])
+
+    def test_the_write_of_another_system_is_found_in_the_new_place(self):
         for partition in "p=2", "p=9":
-            foreign = self.write_foreign_delta(partition)
-            self.move_fails(f"{foreign} has write id 3")
-            if partition == "p=9":
-                self.await_refusal()  # by the check that the server began when the move was planned
-            self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
-            shutil.rmtree(foreign)
-            wait_for(lambda: self.try_ctl("read", self.table).returncode == 0, "the end of the suspension")
-        self.move()
-        self.assertEqual(contents(self.new), contents(self.old))
+            with self.subTest(partition):
+                self.setUp()
+                self.fill_for_foreign_delta()
+                foreign = self.write_foreign_delta(partition)
+                self.move()
+                self.assert_refused_until_adopted(foreign)
 
-    def test_the_server_refuses_that_write_if_the_client_does_not_look(self):
-        self.fill()
+    def test_the_server_finds_that_write_if_the_client_does_not_look(self):
+        self.fill_for_foreign_delta()
         client = Client(self.env["SKEP_ENDPOINT"])
         self.addCleanup(client.channel.close)
         move = {"table": name_of(self.table), "from": str(self.old / "a"), "to": str(self.new / "a")}
@@ -113,10 +121,15 @@ class MoveTest(MoveCase):
         self.precopy()
         txn = client.call("OpenTransactions", count=1, user="u", host="h")[1]["first_txn_id"]
         client.call("AcquireLocks", txn_id=txn, components=lock_on(self.table, "EXCLUSIVE"))
-        self.assertIn(f"{foreign} has write id 3", client.call("MoveTable", move=move, txn_id=txn, version=version)[1])
+        self.assertEqual(client.call("MoveTable", move=move, txn_id=txn, version=version), ("OK", {"moved": True}))
         client.call("CommitTransaction", txn_id=txn)
-        self.fails("is ahead of the store", "sql", f"INSERT INTO {self.table} VALUES (7, 1)")
-        self.assertEqual(self.place("a"), self.old / "a")
+        self.assert_refused_until_adopted(foreign)
+
+    def test_a_table_that_is_known_to_be_ahead_stays(self):
+        self.fill_for_foreign_delta()
+        self.write_foreign_delta("p=2")
+        self.fails("is ahead of the store", "read", self.table)
+        self.move_fails("is ahead of the store")
 
     def test_it_waits_for_a_writer_and_takes_its_rows(self):
         self.fill()

@@ -128,9 +128,13 @@ absl::Status MoveTable(const Dependencies& d,
       d,
       context,
       [&d, plan] { return PrepareSwitch(d, plan); },
-      [command, response](state::State& state, state::Now now, state::Unit& unit) {
+      [command, response, table = plan.table.id, changes = !plan.directories.empty()](
+          state::State& state, state::Now now, state::Unit& unit) {
         const absl::StatusOr<bool> moved = state.locations().Relocate(command, now, unit);
         response->set_moved(moved.value_or(false));
+        // Another system's write is copied with the rest, also in a partition that no reader names.
+        if (response->moved() && changes && state.files().TargetOf(table))
+          state.files().SetCondition(table, {state::TableCondition::Kind::kUnchecked});
         return moved.status();
       },
       [response](Ticket& ticket) { ticket.Reply(*response); });
