@@ -1,9 +1,11 @@
 """One bit changes in a data file. Whatever reads or copies the file names it, or else has the true rows."""
 
+import contextlib
 import json
 import os
 import random
 import shutil
+import sqlite3
 
 import pyarrow as pa
 from harness import run
@@ -200,25 +202,43 @@ class Matrix(DamageCase):
         self.ctl("accept-files", f"{self.database}.edited", "--yes")
         self.assertEqual(self.sql("SELECT k FROM edited"), [[2]])
 
-    def test_a_delta_that_a_compaction_missed_stops_reads_and_copies(self):
+    def hide_a_delta(self, kind):
+        """Makes the table `t` in a new database, with a compaction that has not seen the second of three deltas."""
+        self.setUp()
         self.sql("CREATE TABLE s (k int); INSERT INTO s VALUES (1); INSERT INTO s VALUES (2); INSERT INTO s VALUES (3)")
-        source = self.place.with_name("s")
+        source, missed = self.place.with_name("s"), "delta_0000002_0000002_0000"
+        shutil.copytree(source, self.place, ignore=shutil.ignore_patterns(missed))
+        ddl = self.file("CREATE TABLE t (k int) STORED AS ORC TBLPROPERTIES ('transactional'='true')")
+        self.ctl("register", "table", self.table, self.place, "--ddl", ddl, f"--write-ids={self.table}:3:{2**63 - 1}::")
+        self.clean(kind)
+        return shutil.copytree(source / missed, self.place / missed) / "bucket_00000"
+
+    def test_a_delta_that_a_compaction_missed_stops_reads_and_copies(self):
         for kind in ("major", "minor"):
-            self.setUp()
-            missed = "delta_0000002_0000002_0000"
-            shutil.copytree(source, self.place, ignore=shutil.ignore_patterns(missed))
-            ddl = self.file("CREATE TABLE t (k int) STORED AS ORC TBLPROPERTIES ('transactional'='true')")
-            self.ctl("register", "table", self.table, self.place, "--ddl", ddl, f"--write-ids={self.table}:3:{2**63 - 1}::")
-            self.clean(kind)
-            (output,) = self.place.glob("[bd]*")
-            file = shutil.copytree(source / missed, self.place / missed) / "bucket_00000"
+            file = self.hide_a_delta(kind)
+            self.stop_daemon()
+            with contextlib.closing(sqlite3.connect(self.home / "store/skep.db")) as store, store:
+                store.execute("INSERT INTO files (table_id, partition_name, path, size) SELECT table_id, '', ?, ? FROM tables "
+                              "WHERE database_name = ? AND table_name = 't'",  # as its commit would have
+                              (str(file.relative_to(self.place)), file.stat().st_size, self.database))
+            self.start_daemon()
             for command in (("read", self.table), ("dump", self.place), ("export", self.table, self.new_path()),
                             ("iceberg", "sync", self.table, "--to", self.table + "_ice"),
                             ("sql", f"SELECT k FROM {self.table} FOR SYSTEM_VERSION AS OF 0"), self.replication()[1:]):
                 with self.subTest(kind, command=command):
                     self.assert_names(file, self.try_ctl(*command))
-            self.ctl("trash", "restore", self.table, next(self.place.glob(".skep-trash/*")).name)
-            shutil.rmtree(output)
-            self.ctl("accept-files", self.table, "--yes")
+            self.fails(f"`skepctl repair {self.table}`", "read", self.table)
+            self.ctl("repair", self.table, "--yes")
+            self.clean(kind)
+            self.assertEqual(self.ids(), [1, 2, 3])
+
+    def test_a_hidden_delta_that_is_not_on_record_is_named_and_can_be_adopted(self):
+        for kind in ("major", "minor"):
+            delta = self.hide_a_delta(kind).parent
+            done = self.try_ctl("read", self.table)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn(f"{delta} is not read", done.stderr)
+            self.fails("--committed", "repair", self.table, "--strays", "--yes")
+            self.ctl("repair", self.table, "--committed", "all", "--yes")
             self.clean(kind)
             self.assertEqual(self.ids(), [1, 2, 3])

@@ -37,7 +37,7 @@ class Checks(HealthCase):
         self.assertEqual({*"|".join(rules).split("|"), "unrecognized_root", "failed_compaction", "stalled_queue"}, checks)
         self.assertLessEqual(checks, set(re.findall(r"`(\w+)`", (ROOT / "docs/monitoring.md").read_text())))
 
-    def test_a_large_table_is_left_to_the_daemon(self):
+    def test_only_a_quick_doctor_leaves_a_large_table_to_the_daemon(self):
         self.sql("CREATE TABLE t (k int) PARTITIONED BY (p string); INSERT INTO t VALUES (1, 'x')")
         place, table = self.home / f"warehouse/{self.database}.db/t", f"{self.database}.t"
         self.ctl("drop", "table", table, "--yes")
@@ -45,9 +45,9 @@ class Checks(HealthCase):
             (place / f"p={number:03}").mkdir()
         self.ctl("register", "table", table, place)
         wait_for(lambda: " in 1 file and 1001 partitions" in self.get(f"/table?name={table}"), "the record of files")
-        self.assertIn("for 1 table, this shows only", self.try_ctl("doctor").stderr)
+        self.assertIn("for 1 table, this shows only", self.try_ctl("doctor", "--quick").stderr)
         (lost := next(place.glob("p=x/*/bucket*"))).unlink()
-        self.assertIn(str(lost), "".join(self.findings("--all")))
+        self.assertIn(str(lost), "".join(self.findings()))
         self.assert_found("damaged_files", str(lost))
         link = re.findall(r'href="([^"]*)">Next', self.get(f"/table?name={table}"))[0]
         self.assertEqual(re.findall(r"<td>p=(\d+)", self.get("/" + html.unescape(link))), list(map(str, range(100, 200))))

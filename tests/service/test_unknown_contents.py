@@ -26,23 +26,18 @@ class UnknownContents(DaemonTest):
         self.insert(table, [{"k": 1}], "--source", "feed")
         location, delta = self.location(table), "delta_0000002_0000002_0000"
         shutil.copytree(self.location(other) / delta, location / delta)
-        self.fails("note the `_meta.ingest.` properties", "read", table)
-        key, position = re.search(r"(_meta\.ingest\.\S+): +(.*)", self.ctl("describe", table)).groups()
-        ddl = self.file(self.ctl("sql", f"SHOW CREATE TABLE {table}"))
-        self.ctl("drop", "table", table, "--yes")
-        self.ctl("register", "table", table, location, "--ddl", ddl)
-        self.ctl("set", "properties", table, f"{key}={position}")
+        self.fails(f"`skepctl repair {table}`", "read", table)
+        self.ctl("repair", table, "--committed", "all", "--yes")
         self.insert(table, [{"k": 1}, {"k": 2}], "--source", "feed")
         self.assert_rows(table, [{"k": 1}, {"k": 2}, {"k": 9}])
 
     def test_the_advice_on_a_foreign_partition_brings_its_rows_in(self):
         table, other = self.create("k int", "--partitioned-by", "p int"), self.filled(9)
         self.insert(table, [{"k": 1, "p": 1}])
-        partition = shutil.copytree(self.location(other), self.location(table) / "p=2")
-        self.fails("register it as another table", "add", "partition", f"{table}/p=2")
-        aside = self.new_name()
-        self.ctl("register", "table", aside, partition.rename(self.home / "warehouse" / aside))
-        self.ctl("sql", f"INSERT INTO {table} SELECT k, 2 FROM {aside}")
+        shutil.copytree(self.location(other), self.location(table) / "p=2")
+        self.fails("`skepctl repair`", "add", "partition", f"{table}/p=2")
+        self.fails(f"skepctl repair {table} --committed all", "repair", table, "--yes")
+        self.ctl("repair", table, "--committed", "all", "--yes")
         self.assert_rows(table, [{"k": 1, "p": 1}, {"k": 9, "p": 2}])
 
     def test_an_old_store_purges_only_the_table_that_it_dropped(self):

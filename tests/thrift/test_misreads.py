@@ -165,7 +165,7 @@ class Reads(LayoutTest, ReadTest):
             file.write_bytes(whole)
             self.assert_rows(table, [{"k": 1}])
         file.write_bytes(whole[:10])
-        self.fails("accept-files", "read", table)
+        self.assertIn(f"`skepctl repair {table}`", self.fails(f"{file} has 10 bytes instead of", "read", table))
 
     def test_a_compacted_delta_may_span_an_aborted_write(self):
         table = self.create("k int")
