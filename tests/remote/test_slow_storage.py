@@ -139,11 +139,12 @@ class ForeignWrites(SlowStorageTest):
             self.fails("has write id 2", "read", "default.private")
             self.ctl("sql", "BEGIN; INSERT INTO private VALUES (9, 2); ROLLBACK; INSERT INTO private VALUES (3, 1)")
             self.assertEqual(self.keys("default.private"), [1, 2, 3])
-        self.try_ctl("check", "default.private")
-        self.fails("was not written by the transaction that got write id 2", "read", "default.private")
+        location = f"{self.warehouse.root}/default.db/private"
+        for command in (("check", location), ("read", "default.private"), ("doctor",)):
+            self.fails("private/p=1/delta_0000002_0000002_0000 was not written by the transaction that got write id 2", *command)
         self.assertIn(foreign, self.server.objects)
         del self.server.objects[foreign]
-        wait_for(lambda: self.try_ctl("check", "default.private").returncode == 0, "the next check")
+        self.ctl("repair", "default.private", "--yes")
         self.assertEqual(self.keys("default.private"), [1, 2, 3])
 
 
@@ -165,8 +166,8 @@ class LargeTable(SlowStorageTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        subprocess.run([SKEPCTL, "sql", "-q", "CREATE TABLE other (k int); INSERT INTO other VALUES (1); INSERT INTO other VALUES (20)"],
-                       env=cls.env, check=True)
+        inserts = "".join(f"INSERT INTO other VALUES ({k});" for k in (1, 20, 30))
+        subprocess.run([SKEPCTL, "sql", "-q", "CREATE TABLE other (k int);" + inserts], env=cls.env, check=True)
 
     def create_and_stop(self, name: str) -> str:
         table, location = f"default.{name}", f"{self.warehouse.root}/default.db/{name}"
@@ -178,10 +179,10 @@ class LargeTable(SlowStorageTest):
         self.stop_daemon()
         return table
 
-    def add_foreign_delta(self, partition: str) -> None:
+    def add_foreign_delta(self, partition: str, write_id: int = 2) -> None:
         with self.server.lock:
             self.server.objects.update({key.replace("/other/", f"/{partition}/"): value
-                                        for key, value in self.server.objects.items() if "/other/delta_0000002" in key})
+                                        for key, value in self.server.objects.items() if f"/other/delta_{write_id:07}" in key})
 
     def markers(self) -> dict:
         with self.server.lock:
@@ -189,7 +190,8 @@ class LargeTable(SlowStorageTest):
 
     def test_only_a_read_waits_for_the_partitions_that_the_store_does_not_know(self) -> None:
         table = self.create_and_stop("grown")
-        self.add_foreign_delta("grown/p=new")
+        self.add_foreign_delta("grown/p=new", 3)
+        self.add_foreign_delta("grown/p=twin")  # with the id of the write below, so it suspends nothing
         _, released = self.stall_all("prefix=.*/grown/p=new/(&|$)")
         self.start_daemon()
         self.ctl("sql", f"INSERT INTO {table} VALUES (8, '1')")
@@ -198,7 +200,8 @@ class LargeTable(SlowStorageTest):
         released.set()
         self.fails(f"`skepctl repair {table}", *read)
         self.ctl("repair", table, "--committed", "all", "--yes")
-        self.assertEqual(self.ctl(*read), "20\n")
+        self.assertEqual(self.ctl(*read), "30\n")
+        self.assertEqual(self.ctl("sql", "-o", "hive", f"SELECT k FROM {table} WHERE p IN ('1', 'twin') ORDER BY k"), "8\n20\n")
         self.ctl("drop", "table", table, "--yes")
 
     def test_a_foreign_delta_survives_an_aborted_write_with_its_id(self) -> None:

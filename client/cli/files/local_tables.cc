@@ -53,9 +53,10 @@ std::optional<std::pair<v1::Table, std::string>> FindRegistered(Run& run,
   }
   const std::string path = file_system.Canonical(directory).value_or(directory);
   for (const v1::Table& table : answer->tables()) {
-    std::string location = table.location();
-    if (!fs::IsUri(location)) location = file_system.Canonical(location).value_or(location);
-    if (location.empty() || !fs::IsInside(location, path)) continue;
+    if (table.location().empty()) continue;
+    // Also for a URI: s3a:// and s3:// name the same directory.
+    const std::string location = file_system.Canonical(table.location()).value_or(table.location());
+    if (!fs::IsInside(location, path)) continue;
     return std::pair(table, path.substr(std::min(path.size(), location.size() + 1)));
   }
   return std::nullopt;
