@@ -9,26 +9,27 @@
 #include <fmt/format.h>
 
 #include "server/duties/adopted_lists.h"
+#include "server/duties/restore/write_inspection.h"
+#include "storage/acid/obsolete.h"
 #include "storage/acid/selection.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/checks/skipped_files.h"
+#include "storage/compact/replacement.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/for_each.h"
 #include "storage/table/inspect/field_spelling.h"
 #include "storage/table/inspect/partition_scan.h"
 #include "storage/table/inspect/schema_inference.h"
 #include "storage/table/inspect/table_links.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_walk.h"
+#include "storage/table/record/manifest.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/sources.h"
-#include "server/duties/restore/write_inspection.h"
-#include "storage/acid/obsolete.h"
-#include "storage/table/for_each.h"
-#include "storage/table/record/manifest.h"
 
 namespace skep::duties {
 namespace {
@@ -183,7 +184,8 @@ class Scan {
     for (const auto& [partition, listing] : listings_) {
       for (const acid::AcidDir& dir : listing.dirs) {
         const acid::AcidDirName& name = dir.name;
-        const bool is_overwrite = name.kind == acid::DirKind::kBase && name.visibility.is_none() && dir.metadata.empty();
+        const bool is_overwrite =
+            name.kind == acid::DirKind::kBase && name.visibility.is_none() && dir.metadata.empty();
         if (name.statement || is_overwrite)
           writes.emplace_back(fs::JoinPath(PathOf(partition), name.name), name.max_write_id);
       }
@@ -234,11 +236,14 @@ class Scan {
     };
     return MakeError(
         ErrorReason::kInvalidRequest,
-        fmt::format("{} has files of write id {}, which {} with --write-ids {} to leave out such writes, or with --write-ids {} if they did commit{}",
+        fmt::format("{} has files of write id {}, which {} with --write-ids {} to leave out such "
+                    "writes, or with --write-ids {} if they did commit{}",
                     Printable(request_.location),
                     (aborted.empty() ? unfinished : aborted).intervals().front().first,
                     why,
-                    list(aborted.With(unfinished)), list({}), places),
+                    list(aborted.With(unfinished)),
+                    list({}),
+                    places),
         {{"field", "valid_write_ids"}, {"path", request_.location}});
   }
 
@@ -287,10 +292,11 @@ class Scan {
       const TableKind kind = result_.command.kind;
       SKEP_RETURN_IF_ERROR(NoteUnread(compact::FindSkippedFiles(
           fs_, PathOf(partition), selection, write_ids, visibility, kind)));
+      FileSizes missed = MissedFiles(PathOf(partition), selection, write_ids, visibility);
       if (kind == TableKind::kInsertOnly) {
         SKEP_ASSIGN_OR_RETURN(FileSizes found,
                               table::ListDataFiles(fs_, PathOf(partition), selection, kind));
-        Record(partition, std::move(found));
+        Record(partition, std::move(found), std::move(missed));
         SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
         if (command.format == FileFormat::kAvro) {
           SKEP_RETURN_IF_ERROR(spelling.AddDirectory(PathOf(partition), selection, kind));
@@ -301,7 +307,7 @@ class Scan {
       auto sources = table::CollectSources(fs_, PathOf(partition), selection, &found);
       if (!sources.ok()) return WithWayOut(sources.status());
       table::AddEmptyDirectories(selection, found);
-      Record(partition, std::move(found));
+      Record(partition, std::move(found), std::move(missed));
       inference.Add(PathOf(partition), *sources);
       for (const auto& [bucket, files] : *sources) {
         for (const auto* list : {&files.inserts, &files.deletes}) {
@@ -325,12 +331,33 @@ class Scan {
   }
 
   // The files go into one write batch. If they are too many, the sweeper records them instead.
-  void Record(const std::string& partition, FileSizes found) {
+  void Record(const std::string& partition, FileSizes found, FileSizes missed) {
     constexpr size_t kMaxFiles = 100'000;
+    found.merge(missed);
     auto& files = result_.command.files;
     file_count_ += found.size();
     if (file_count_ > kMaxFiles) files.reset();
     if (files) files->emplace(partition, std::move(found));
+  }
+
+  // The files of the directories that a compaction hides without having read them. They count as
+  // committed like the others, and readers would take them for stale copies if they had no record.
+  FileSizes MissedFiles(const std::string& dir,
+                        const acid::Selection& selection,
+                        const WriteIdSnapshot& write_ids,
+                        const acid::Visibility& visibility) {
+    FileSizes files;
+    if (selection.obsolete.empty()) return files;
+    // FindSkippedFiles notes any trouble with obsolete files.
+    const auto unmerged = compact::FindUnmerged(fs_, dir, write_ids, visibility);
+    if (!unmerged.ok()) return files;
+    for (const compact::Unmerged& one : *unmerged) {
+      const auto name = acid::ParseDirName(one.name).value_or(std::nullopt);
+      if (name)
+        files.merge(
+            table::ListDataFiles(fs_, dir, *name, result_.command.kind).value_or(FileSizes()));
+    }
+    return files;
   }
 
   absl::Status WithWayOut(const absl::Status& status) {

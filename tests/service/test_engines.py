@@ -70,9 +70,20 @@ class Scans(EngineTest):
         self.ctl("compact", table, "--type", "major", "--wait")
         scan = self.begin(table) | {"partitions": [""]}
         self.assertIn("checksum", self.call("PlanScan", **scan)["groups"][0]["files"][0])
-        (self.location(table) / "delta_0000002_0000002_0000/000001_0").write_text("3\n")
-        for more in ({}, {"as_of": {"version": 2}}):
-            self.refuses("000001_0 is covered by base_0000002", "PlanScan", **scan, **more)
+        location = self.location(table)
+        (location / "delta_0000002_0000002_0000/000001_0").write_text("3\n")
+        # The record shows that no commit wrote it.
+        self.assertEqual(len(self.call("PlanScan", **scan)["groups"][0]["files"]), 1)
+        self.assert_rows(table, [{"k": 1}, {"k": 2}])
+        self.refuses("000001_0 is covered by base_0000002", "PlanScan", **scan, as_of={"version": 2})
+        self.call("CommitTransaction", txn_id=scan["txn_id"])
+
+        # A registration takes it for committed.
+        ddl = self.file(self.ctl("sql", f"SHOW CREATE TABLE {table}"))
+        self.ctl("drop", "table", table, "--yes")
+        self.ctl("register", "table", table, location, "--ddl", ddl, "--txns", "all")
+        self.refuses("000001_0 is covered by base_0000002", "PlanScan", **self.begin(table), partitions=[""])
+        self.fails("000001_0 is covered by base_0000002", "read", table)
 
     def test_many_partitions_and_callers(self):
         table = self.create("k int", "--partitioned-by", "p int", *KINDS["parquet"])
