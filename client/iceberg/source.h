@@ -25,7 +25,7 @@ struct SourceFile {
   std::string name;  // within the table, and with its size
   table::ScanPiece whole;
   int64_t bytes = 0;
-  int64_t number = 0;  // see SeenFile
+  int64_t number = 0;                     // see SeenFile
   std::optional<uint32_t> checksum = {};  // in the record
 };
 

@@ -15,6 +15,8 @@
 
 namespace skep::client {
 
+class TransactionCore;
+
 // Part of a read, with everything needed to do it without a server. Its pieces may come from
 // several buckets and partitions.
 struct Split {

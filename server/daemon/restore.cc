@@ -154,6 +154,19 @@ absl::StatusOr<duties::Reconciliation> FitToFiles(fs::FileSystem& files,
   return result;
 }
 
+// Returns a warning for each that stays.
+std::string SetStaleFilesAside(fs::FileSystem& files,
+                               const duties::Reconciliation& fitted,
+                               Timestamp now) {
+  std::string warnings;
+  for (const auto& [dir, name] : fitted.stale) {
+    const absl::Status moved = compact::SetAside(files, dir, name, now);
+    if (!moved.ok())
+      warnings += "warning: a stale file stays in its table: " + MessageOf(moved) + "\n";
+  }
+  return warnings;
+}
+
 // Returns the report.
 absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptions& options) {
   if (options.backup.empty() && settings.store.url.empty()) {
@@ -178,11 +191,7 @@ absl::StatusOr<std::string> Restore(const Settings& settings, const RestoreOptio
   std::string report = Lines(known.report) + Lines(fitted.report);
   if (options.dry_run) return report;
   // First, because a restore that is run again after the installation does not look for them.
-  for (const auto& [dir, name] : fitted.stale) {
-    const absl::Status moved = compact::SetAside(files, dir, name, reconcile.now);
-    if (!moved.ok())
-      report += "warning: a stale file stays in its table: " + MessageOf(moved) + "\n";
-  }
+  report += SetStaleFilesAside(files, fitted, reconcile.now);
   return restore->Install(known.copy, std::move(report));
 }
 

@@ -123,6 +123,18 @@ absl::Status CloneFile(fs::FileSystem& fs,
   return CopyAtomically(fs, *file, to, size, std::nullopt, poll);
 }
 
+table::FileToVerify FileAtSource(const TableRow& source,
+                                 const std::string& partition,
+                                 const PlannedDirectory& dir,
+                                 const std::string& path) {
+  const std::string from = fs::JoinPath(PartitionDirectory(source.location, partition), dir.source);
+  return {.path = fs::JoinPath(from, path),
+          .size = dir.files.at(path),
+          .checksum = FindChecksum(dir.checksums, path),
+          .is_orc = source.format == FileFormat::kOrc,
+          .may_grow = table::MayGrow(source.kind, dir.source + "/")};
+}
+
 }  // namespace
 
 StagingArea::StagingArea(fs::FileSystem& fs, std::string location, fs::Poll poll)
@@ -270,13 +282,7 @@ absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const TableRow& source,
   const auto copy = [&](size_t i) -> absl::Status {
     const auto& [plan, dir, file] = files[i];
     const auto& [path, size] = *file;
-    const std::string from =
-        fs::JoinPath(PartitionDirectory(source.location, plan->partition), dir->source);
-    const table::FileToVerify theirs{.path = fs::JoinPath(from, path),
-                                     .size = size,
-                                     .checksum = FindChecksum(dir->checksums, path),
-                                     .is_orc = source.format == FileFormat::kOrc,
-                                     .may_grow = table::MayGrow(source.kind, dir->source + "/")};
+    const table::FileToVerify theirs = FileAtSource(source, plan->partition, *dir, path);
     // An output replaces files of the replica, which may be the only good ones.
     SKEP_RETURN_IF_ERROR(
         table::GoneIfNotFound(DecodeUnverifiedStripes(fs_, theirs, poll_), theirs.path));

@@ -173,7 +173,7 @@ class Examination {
       const std::string command = RepairCommand(name, problems[i].partition());
       findings_.push_back({"files",
                            problems[i].message(),
-                           replicas.empty() ? command : command + " (" + replicas + ")",
+                           replicas.empty() ? command : fmt::format("{} ({})", command, replicas),
                            "critical",
                            command});
     }

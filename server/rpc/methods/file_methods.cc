@@ -65,6 +65,22 @@ v1::FileProblem::Kind ProblemKindToProto(table::FileProblem::Kind kind) {
   return v1::FileProblem::KIND_UNEXPECTED;
 }
 
+template <class AuditResponse>
+void AddProblems(const duties::AuditReport& report, bool as_reader, AuditResponse& response) {
+  response.set_problem_count(report.problem_count);
+  for (const duties::AuditReport::Problem& problem : report.problems) {
+    if (!as_reader && problem.kind == table::FileProblem::Kind::kUnreadable) {
+      response.set_problem_count(response.problem_count() - 1);
+      continue;
+    }
+    v1::FileProblem* to = response.add_problems();
+    to->set_kind(ProblemKindToProto(problem.kind));
+    to->set_partition(wire::WireText(problem.partition));
+    to->set_path(wire::WireText(problem.path));
+    to->set_message(wire::WireText(problem.message));
+  }
+}
+
 template <class AuditRequest, class AuditResponse>
 absl::Status AuditTableFiles(const Dependencies& d,
                              const AuditRequest& request,
@@ -98,19 +114,8 @@ absl::Status AuditTableFiles(const Dependencies& d,
       return ticket.Refuse(report->unreadable);
     }
     AuditResponse response;
-    response.set_problem_count(report->problem_count);
     if constexpr (checks) response.set_as_reader(as_reader);
-    for (const duties::AuditReport::Problem& problem : report->problems) {
-      if (!as_reader && problem.kind == table::FileProblem::Kind::kUnreadable) {
-        response.set_problem_count(response.problem_count() - 1);
-        continue;
-      }
-      v1::FileProblem* to = response.add_problems();
-      to->set_kind(ProblemKindToProto(problem.kind));
-      to->set_partition(wire::WireText(problem.partition));
-      to->set_path(wire::WireText(problem.path));
-      to->set_message(wire::WireText(problem.message));
-    }
+    AddProblems(*report, as_reader, response);
     ticket.Reply(std::move(response));
   };
   d.directories.AuditTable(std::move(audit), std::move(reply));

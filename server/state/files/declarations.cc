@@ -30,8 +30,9 @@ void Declarations::Abort(TableId table,
   Commit(table, id, unit);
   const std::string write = NameOfWrite(table, id);
   attachments_->Set(kDeclaredPartitionKey, write, Present(), unit);
+  const std::string start = write + "/";
   for (const std::string& partition : declared)
-    attachments_->Set(kDeclaredPartitionKey, write + "/" + partition, Present(), unit);
+    attachments_->Set(kDeclaredPartitionKey, start + partition, Present(), unit);
 }
 
 bool Declarations::WasAborted(TableId table, WriteId id) const {
