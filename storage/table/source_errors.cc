@@ -29,9 +29,9 @@ absl::Status GoneIfNotFound(const absl::Status& status, const std::string& path)
 absl::Status MissingIfNotFound(const absl::Status& status, const std::string& dir) {
   if (!absl::IsNotFound(status) || ReasonOf(status) != ErrorReason::kUnspecified) return status;
   return MalformedError(dir,
-                        "is missing: the directory was removed outside Skep, or its partition was "
-                        "declared by a transaction that wrote nothing; restore it, or create an "
-                        "empty directory to read it as empty");
+                        "is missing: the directory was removed outside Skep or is not mounted, or "
+                        "its partition was declared by a transaction that wrote nothing; check the "
+                        "mount first");
 }
 
 bool IsDamage(const absl::Status& status) {

@@ -102,7 +102,7 @@ TEST_F(ReadRowsTest, SaysThatADirectoryIsMissing) {
               HasMessage(AllOf(HasSubstr(partition + " is missing"),
                                HasSubstr("removed outside Skep"),
                                HasSubstr("declared by a transaction that wrote nothing"),
-                               HasSubstr("create an empty directory to read it as empty"))));
+                               HasSubstr("check the mount first"))));
   ASSERT_THAT(fs_.CreateDirectories(partition), IsOk());
   EXPECT_THAT(Ids({}), SizeIs(3));
   ASSERT_THAT(fs_.RemoveTree(dir_.path()), IsOk());

@@ -189,7 +189,7 @@ TEST_F(DirectoryDeskTest, SaysThatADirectoryIsMissing) {
     const std::string dir = world_.Dir(c.name, c.partition);
     std::filesystem::remove_all(dir);
     const auto words = AllOf(HasSubstr(dir + " is missing: the directory was removed outside Skep"),
-                             HasSubstr("restore it, or create an empty directory"));
+                             HasSubstr("check the mount first"));
 
     const auto listed = List(c.name);
     EXPECT_THAT(listed, HasReason(ErrorReason::kMalformedDirectory));
