@@ -191,7 +191,7 @@ void FindReplicaLag(const Overview& o, Findings& found) {
     found.push_back(
         {fmt::format(
              "the replica {} may be {} behind its source", name.ToString(), FormatSpan(lag)),
-         "run `skepctl replicate` at its source; if rounds are meant to be rarer, raise "
+         "run `replicate` at its source; if rounds are meant to be rarer, raise "
          "monitor.max_replica_lag",
          DescribeCommand(name),
          name.ToString()});

@@ -9,6 +9,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/files/file_auditor.h"
 #include "client/cli/files/suspect_files.h"
+#include "client/cli/output/advice.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/cli/output/progress_line.h"
@@ -172,8 +173,8 @@ class Examination {
       damaged_.insert(name.ToString());
       const std::string command = RepairCommand(name, problems[i].partition());
       findings_.push_back({"files",
-                           problems[i].message(),
-                           replicas.empty() ? command : fmt::format("{} ({})", command, replicas),
+                           problems[i].message() + (replicas.empty() ? "" : "; " + replicas),
+                           command,
                            "critical",
                            command});
     }
@@ -211,7 +212,8 @@ class Examination {
         fmt::format("note: {} is not read; see `{} --strays --dry-run`",
                     Printable(fs::JoinPath(PartitionDirectory(table.location(), first->partition()),
                                            first->name())),
-                    RepairCommand({table.name().database(), table.name().table()})));
+                    ForSameServer(run_.global(),
+                                  RepairCommand({table.name().database(), table.name().table()}))));
   }
 
   absl::Status CheckRowIndexes(const v1::Table& table, const Directories& listed) {
@@ -228,7 +230,7 @@ class Examination {
         Add("files",
             table::DescribeFaultyIndex(path),
             table.properties().contains(kReplicaProperty)
-                ? "this is a replica: run `skepctl doctor` at its source, and replicate again "
+                ? "this is a replica: run `doctor` at its source, and replicate again "
                   "after the repair"
                 : table::FaultyIndexRemedy(ObjectName(name, entry.partition())));
       }
@@ -342,11 +344,13 @@ class Examination {
 
 absl::StatusOr<int> RunCommand(Run& run, const Doctor& options) {
   SKEP_ASSIGN_OR_RETURN(auto status, run.Call(v1::GetStatusRequest()));
-  SKEP_ASSIGN_OR_RETURN(const auto findings,
+  SKEP_ASSIGN_OR_RETURN(auto findings,
                         Examination(run, std::move(status)).Findings(!options.quick));
   std::string text = findings.empty() ? "no problems found\n" : "";
   Json json = Json::array();
-  for (const auto& [check, problem, remedy, severity, command] : findings) {
+  for (auto& [check, problem, remedy, severity, command] : findings) {
+    for (std::string* advice : {&problem, &remedy, &command})
+      *advice = ForSameServer(run.global(), *advice);
     text += fmt::format("{}: {}\n  {}\n", check, Printable(problem), Printable(remedy));
     json.push_back({{"check", check},
                     {"problem", problem},
