@@ -22,6 +22,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 
 namespace skep::cli {
 namespace {
@@ -34,7 +35,14 @@ absl::StatusOr<client::LocalTable> OpenTableDirectory(Run& run, const TableDirec
   if (!arguments.ddl_file.empty()) {
     SKEP_ASSIGN_OR_RETURN(options.ddl, ReadTextFile(arguments.ddl_file));
   }
-  return client::OpenLocalTable(run.io().fs, options);
+  absl::StatusOr<client::LocalTable> local = client::OpenLocalTable(run.io().fs, options);
+  const std::string first = arguments.directory.substr(0, arguments.directory.find('/'));
+  if (!absl::IsNotFound(local.status()) || first.starts_with('.') ||
+      first.find('.') == std::string::npos)
+    return local;
+  return absl::NotFoundError(MessageOf(local.status()) +
+                             "; this command takes a directory, and `skepctl describe " +
+                             ShellWord(first) + "` shows that of a table");
 }
 
 // The table and partition in `directory`, if a server is running here and has one there.
