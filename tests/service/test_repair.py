@@ -244,6 +244,127 @@ class Adoption(RepairCase):
         self.assertEqual(self.ids("a"), [5, 6, 6, 7])
 
 
+class Backups(RepairCase):
+    def back_up(self):
+        backup = self.home / f"backup{next(self.names)}"
+        shutil.copytree(self.path("a"), backup / f"{self.database}.db/a")
+        return backup
+
+    def compact_for_good(self):
+        self.compact(self.table, "major")
+        self.ctl("trash", "empty", self.table, "--yes")
+
+    def test_inputs_are_compared_with_their_checksums_or_the_plan_says_that_they_are_not(self):
+        self.fill(options="STORED AS TEXTFILE")
+        good, bad = self.back_up(), self.back_up()
+        next(bad.glob("*/a/delta_0000001_*/0*")).write_bytes(b"7\x010\n")
+        self.compact(self.table, "major")
+        self.one("a", "base_*/0*").unlink()
+        self.one("a", ".skep-trash/*/delta_0000001_*/0*").unlink()
+        self.assertNotIn("only its size", self.ctl("repair", self.table, "--yes", "--from", bad, "--from", good))
+        self.assertEqual(self.ids("a"), [1, 2])
+        self.compact_for_good()
+        self.one("a", "base_*/0*").unlink()
+        self.assertEqual(self.ctl("repair", self.table, "--yes", "--from", good).count("only its size could be checked"), 2)
+        self.assertEqual(self.ids("a"), [1, 2])
+
+    def test_the_fingerprint_proves_the_inputs_of_a_base_that_is_gone(self):
+        self.fill()
+        early = self.back_up()
+        self.sql("INSERT INTO a VALUES (3, 0); DELETE FROM a WHERE k = 2")
+        late = self.back_up()
+        self.compact_for_good()
+        shutil.rmtree(self.one("a", "base_*"))
+        self.fails(f"may have some: see `skepctl dump {early}/{self.database}.db/a`", "repair", self.table, "--yes", "--from", early)
+        self.ctl("repair", self.table, "--yes", "--from", late)
+        self.assertEqual(self.ids("a"), [1, 3])
+
+    def test_one_from_before_a_move_is_found(self):
+        self.fill()
+        backup, moved = self.back_up(), self.home / f"warehouse/moved{next(self.names)}"
+        self.ctl("move", "table", self.table, moved, "--yes")
+        self.assertIn(f"no copy of {self.table}", self.try_ctl("repair", self.table, "--from", self.home / "store").stderr)
+        for top in (backup, backup / f"{self.database}.db"):
+            shutil.rmtree(next(moved.glob("delta_0000001_*")))
+            self.assertEqual(self.try_ctl("repair", self.table, "--yes", "--from", top).stderr, "")
+            self.assertEqual(self.ids("a"), [1, 2])
+
+    def test_a_stale_side_file_costs_no_rows(self):
+        self.sql("CREATE TABLE a (k int)")
+        self.ctl("ingest", self.table, "--format", "csv", "--commit-every", "1", stdin="k\n1\n2\n3\n4\n")
+        self.wait_until_recorded("a")
+        file = max(self.path("a").glob("delta_*/bucket_00000"))
+        side = file.with_name("bucket_00000_flush_length")
+        side.write_bytes((3).to_bytes(8, "big"))
+        backup = self.back_up()
+        self.follow(self.select_fails("_flush_length", "a"))
+        self.assertEqual((self.ids("a"), self.set_aside()), ([1, 2, 3, 4], [f"{file.parent.name}/{side.name}"]))
+        file.unlink()
+        self.ctl("repair", self.table, "--yes", "--from", backup)
+        self.assertEqual(self.ids("a"), [1, 2, 3, 4])
+
+    def test_a_dangling_link_and_a_file_in_the_place_of_a_partition(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int, q int); INSERT INTO a VALUES (1, 1, 1), (2, 1, 2), (3, 2, 1), (4, 2, 2)")
+        backup = self.back_up()
+        file = self.one("a", "p=1/q=1/delta_*/bucket_00000")
+        file.unlink()
+        file.symlink_to("nowhere")
+        for name in ("p=1/q=2", "p=2"):
+            self.place.remove(name)
+            self.place.put(name, b"junk")
+        self.ctl("repair", self.table, "--yes", "--strays", "--from", backup)
+        self.assertEqual((self.ids("a"), self.findings()), ([1, 2, 3, 4], []))
+        self.assertEqual(len([path for path in self.path("a").rglob("bucket_*") if path.is_symlink()]), 1)
+        self.assertEqual([path.read_bytes() for path in self.path("a").glob(".skep-trash/set-aside/*/p=2")], [b"junk"])
+
+
+class Advice(RepairCase):
+    def test_a_base_without_a_file_is_not_adopted_and_any_other_says_what_it_replaces(self):
+        self.fill()
+        (self.path("a") / "base_0000005").mkdir()
+        self.assertIn("set aside  base_0000005", self.ctl("repair", self.table, "--yes", "--committed", "all"))
+        self.assertEqual(self.ids("a"), [1, 2])
+        self.place.put("base_0000009/bucket_00000", encode("ORC", [(9, 0)], 9))
+        self.assertIn("replaces the rows of all writes before write 9", self.ctl("repair", self.table, "--yes", "--committed", "all"))
+        self.assertEqual(self.ids("a"), [9])
+
+    def test_an_id_that_is_not_in_question(self):
+        self.fill()
+        self.add_foreign(3, 3)
+        done = self.try_ctl("repair", self.table, "--yes", "--committed", "3,7", "--aborted", "1")
+        self.assertIn("write 1,7, which is not in question", done.stderr)
+        self.assertEqual(self.ids("a"), [1, 2, 3])
+
+    def test_commands_keep_the_endpoint(self):
+        def paste(text):
+            (line,) = [line for line in text.splitlines() if line.startswith("  skepctl") and self.table in line]
+            return self.try_ctl(*shlex.split(line)[1:], "--yes")
+
+        self.fill()
+        shutil.rmtree(self.one("a", "delta_0000001_*"))
+        endpoint = self.env["SKEP_ENDPOINT"]
+        with mock.patch.dict(self.env, SKEP_ENDPOINT=f"unix:{self.home}/none.sock"):
+            self.assertEqual(paste(paste(self.try_ctl("-e", endpoint, "doctor").stdout).stdout).returncode, 0)
+        self.assertEqual(self.ids("a"), [2])
+
+    def test_check_takes_a_directory(self):
+        self.fill()
+        self.fails(f"takes a directory, and `skepctl describe {self.table}`", "check", self.table)
+
+
+class AbortedCopy(RepairCase):
+    daemon_options = ("--cleaner.enabled", "false")
+
+    def test_the_plan_says_that_the_store_has_aborted_its_id(self):
+        self.sql("CREATE TABLE a (k int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 1), (2, 2)")
+        self.sql("BEGIN; INSERT INTO a VALUES (7, 1); ROLLBACK")
+        own = self.one("a", "p=1/delta_0000002_*")
+        shutil.copytree(own, self.path("a") / "p=2" / own.name)
+        self.assertIn("has aborted its own write 2", self.ctl("repair", self.table, "--committed", "all", "--dry-run"))
+        self.ctl("repair", self.table, "--committed", "all", "--aborted", "2", "--yes")
+        self.assertEqual(self.ids("a"), [1, 2])
+
+
 class LastGoodCopy(RepairCase):
     def compacted(self, table):
         self.fill(table)
@@ -331,6 +452,8 @@ class Replica(RepairCase):
         source.ctl(*replicate)
         self.assertEqual(self.ids("a"), [1, 2, 3])
 
+        shutil.rmtree(next(source.home.glob(f"warehouse/{self.database}.db/a/delta_0000001_*")))
+        self.assertIn(f"as --from\n  skepctl repair {self.table}\n", source.try_ctl("doctor").stdout)
         shutil.rmtree(source.home / f"warehouse/{self.database}.db/a")
         source.ctl("repair", self.table, "--yes", "--from", self.path("a"))
         self.assertEqual([row["k"] for row in source.read(self.table)], [1, 2, 3])

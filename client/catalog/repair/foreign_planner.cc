@@ -6,6 +6,7 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "client/catalog/repair/planned_partition.h"
 #include "storage/acid/markers.h"
 #include "storage/acid/obsolete.h"
 #include "storage/fs/location.h"
@@ -23,8 +24,11 @@ class ForeignPlanner {
   void Run(const v1::ListForeignWritesResponse& found) {
     for (const v1::ForeignWrite& write : found.writes()) {
       const acid::AcidDirName name = NameOf(write);
-      if (!name.visibility.is_none() || write.kind() == v1::ForeignWrite::KIND_ABORTED) continue;
-      foreign_.Add(name.max_write_id);
+      plan_.in_question.write_ids.AddRange(name.visibility.is_none() ? name.min_write_id : 1,
+                                           name.max_write_id);
+      plan_.in_question.compactions.Add(name.visibility.value());
+      if (!name.visibility.is_none()) continue;
+      (write.kind() == v1::ForeignWrite::KIND_ABORTED ? aborted_ : foreign_).Add(name.max_write_id);
       if (write.kind() == v1::ForeignWrite::KIND_UNFINISHED) unfinished_.Add(name.max_write_id);
     }
     for (const v1::ForeignWrite& write : found.writes()) {
@@ -106,6 +110,10 @@ class ForeignPlanner {
       return Add(write,
                  RepairStep::Action::kSetAside,
                  "its write has an unfinished file, so it did not commit");
+    // As a base, it would empty its partition.
+    if (const auto entries = fs_.List(fs::JoinPath(DirectoryOf(write), write.name()));
+        entries.ok() && entries->empty())
+      return Add(write, RepairStep::Action::kSetAside, "it has no file, so it is unfinished");
     const std::string named_as = IsUnclearOutput(write) ? "v" + name.visibility.ToString() : "";
     std::optional<IdSet> committed = options_.CommittedOf(ids);
     if (!named_as.empty() && committed != IdSet()) committed.reset();
@@ -140,6 +148,12 @@ class ForeignPlanner {
            std::string reason,
            IdSet ids = {},
            std::string named_as = "") {
+    if (action == RepairStep::Action::kAdopt || action == RepairStep::Action::kAsk) {
+      reason += NoteOnReplaced(write.name());
+      if (const IdSet both = ids.Intersect(aborted_).Intersect(foreign_); !both.empty())
+        reason += "; but this store has aborted its own write " + FormatRanges(both) +
+                  ", of which this may be a copy";
+    }
     plan_.steps.push_back({.action = action,
                            .partition = write.partition(),
                            .path = write.name(),
@@ -152,6 +166,7 @@ class ForeignPlanner {
   fs::FileSystem& fs_;
   const RepairOptions& options_;
   RepairPlan& plan_;
+  IdSet aborted_;
   IdSet foreign_;
   IdSet unfinished_;
 };

@@ -8,14 +8,45 @@
 #include "storage/compact/trash/set_aside.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
+#include "storage/model/remedy.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/partition_walk.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/record/input_fingerprint.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/source_errors.h"
+#include "storage/table/sources.h"
 
 namespace skep::client {
+
+std::vector<std::string> FindTableCopies(fs::FileSystem& fs,
+                                         const TableRow& table,
+                                         const std::string& top) {
+  using Names = std::pair<std::string, std::string>;
+  std::vector<std::string> copies;
+  // The copy may be older than a move of the table.
+  for (const auto& [database, name] :
+       {Names(fs::BaseName(fs::ParentPath(table.location)), fs::BaseName(table.location)),
+        Names(table.name.database + ".db", table.name.table)}) {
+    std::string copy = fs::JoinPath(fs::JoinPath(top, database), name);
+    if (!fs.Stat(copy).ok()) copy = fs::JoinPath(top, name);
+    if (fs.Stat(copy).ok() && std::ranges::count(copies, copy) == 0) copies.push_back(copy);
+  }
+  const auto is_of_table = [](const fs::DirEntry& entry) {
+    return acid::IsAcidDirName(entry.name) || acid::IsDataFileName(entry.name) ||
+           table::IsPartitionEntry(entry) || entry.name == acid::kTrashDir;
+  };
+  if (copies.empty() &&
+      std::ranges::any_of(fs.List(top).value_or(std::vector<fs::DirEntry>()), is_of_table))
+    copies.push_back(top);
+  return copies;
+}
+
+bool HasStaleSideFile(fs::FileSystem& fs, const std::string& data_file, int64_t size) {
+  const auto flushed = table::ReadFlushLength(fs, data_file);
+  return flushed.ok() ? flushed->value_or(size) < size : table::IsDamage(flushed.status());
+}
 
 GoodCopies::GoodCopies(fs::FileSystem& fs,
                        const RepairedPartition& partition,
@@ -28,15 +59,13 @@ GoodCopies::GoodCopies(fs::FileSystem& fs,
 const std::vector<std::string>& GoodCopies::OtherPlaces() {
   if (other_places_) return *other_places_;
   std::vector<std::string> copies = {dir_};
-  const std::string table = fs::BaseName(partition_.table.location);
-  const std::string database = fs::BaseName(fs::ParentPath(partition_.table.location));
   for (const std::string& top : options_.from) {
-    const std::string in_warehouse = fs::JoinPath(fs::JoinPath(top, database), table);
-    const auto exists = [&](const std::string& path) { return fs_.Stat(path).ok(); };
-    std::string copy = exists(fs::JoinPath(top, table)) ? fs::JoinPath(top, table) : top;
-    if (exists(in_warehouse)) copy = in_warehouse;
-    copy = PartitionDirectory(copy, partition_.record.partition);
-    copies.push_back(exists(copy) || options_.partition.empty() ? copy : top);
+    std::vector<std::string> tables = FindTableCopies(fs_, partition_.table, top);
+    if (tables.empty()) tables = {top};  // original files may have any name
+    for (const std::string& table : tables) {
+      const std::string copy = PartitionDirectory(table, partition_.record.partition);
+      copies.push_back(fs_.Stat(copy).ok() || options_.partition.empty() ? copy : top);
+    }
   }
   std::vector<std::string>& places = other_places_.emplace();
   for (const std::string& copy : copies) {
@@ -59,11 +88,11 @@ absl::StatusOr<bool> GoodCopies::IsIntact(const std::string& dir,
   if (info->kind != fs::EntryKind::kFile || info->size < file.size ||
       (info->size > file.size && !file.may_grow))
     return false;
-  // Readers stop at the last length that a stream has flushed.
-  const auto flushed =
-      file.may_grow ? table::ReadFlushLength(fs_, file.path) : std::optional<int64_t>();
-  if (flushed.ok() && flushed->value_or(file.size) < file.size) return false;
-  const absl::Status read = flushed.ok() ? table::VerifyFile(fs_, file).status() : flushed.status();
+  // Without that side file, readers begin at the end of the data file.
+  absl::Status read = file.may_grow && HasStaleSideFile(fs_, file.path, file.size)
+                          ? table::ReadOwnContents(fs_, file.path).status()
+                          : absl::OkStatus();
+  if (read.ok()) read = table::VerifyFile(fs_, file).status();
   if (!table::IsDamage(read)) SKEP_RETURN_IF_ERROR(read);
   return read.ok();
 }
@@ -80,8 +109,7 @@ absl::StatusOr<std::string> GoodCopies::Find(const FileRecord& record, const std
 }
 
 // What readers would have chosen without the output.
-FileSizes GoodCopies::GuessInputs(const acid::AcidDirName& output) const {
-  const FileSizes& known = partition_.with_cleaned.files;
+FileSizes GoodCopies::GuessInputs(const acid::AcidDirName& output, const FileSizes& known) const {
   acid::Listing listing = table::WithRecordedFiles({}, known, partition_.write_ids);
   std::erase_if(listing.dirs, [&](const acid::AcidDir& dir) {
     return !acid::Covers(output, dir.name) || table::AreOfOneCompaction(output, dir.name);
@@ -98,7 +126,7 @@ FileSizes GoodCopies::GuessInputs(const acid::AcidDirName& output) const {
   return inputs;
 }
 
-FileRecord GoodCopies::InputsOf(const acid::AcidDirName& output, int64_t fingerprint) {
+FileSizes GoodCopies::FindInputs(const acid::AcidDirName& output, int64_t fingerprint) {
   const auto is_right = [&](const FileSizes& inputs) {
     return table::InputFingerprint(inputs) == fingerprint % table::kRebalanceFingerprint;
   };
@@ -108,13 +136,38 @@ FileRecord GoodCopies::InputsOf(const acid::AcidDirName& output, int64_t fingerp
   const std::string aside = compact::SetAsideRoot(dir_);
   for (const fs::DirEntry& entry : fs_.List(aside).value_or(std::vector<fs::DirEntry>()))
     places.push_back(fs::JoinPath(aside, entry.name));
-  FileSizes files = GuessInputs(output);
-  for (auto place = places.begin(); place != places.end() && !is_right(files); ++place)
-    files = table::ReadManifest(fs_, fs::JoinPath(*place, output.name))
-                .value_or(std::nullopt)
-                .value_or(FileSizes());
+  FileSizes seen = partition_.with_cleaned.files;
+  if (FileSizes files = GuessInputs(output, seen); is_right(files)) return files;
+  for (const std::string& place : places) {
+    const auto manifest =
+        table::ReadManifest(fs_, fs::JoinPath(place, output.name)).value_or(std::nullopt);
+    if (manifest && is_right(*manifest)) return *manifest;
+  }
+  // Without a manifest, the fingerprint tells whether the files that are there are the inputs.
+  for (const std::string& place : places) {
+    const acid::Listing listing = table::ListDirectory(fs_, place).value_or(acid::Listing());
+    std::vector<std::string> names;
+    for (const acid::AcidDir& dir : listing.dirs) names.push_back(dir.name.name);
+    for (const acid::OriginalFile& file : listing.originals) names.push_back(file.relative_path);
+    FileSizes here =
+        GuessInputs(output, table::ListInputFiles(fs_, place, names).value_or(FileSizes()));
+    if (is_right(here)) return here;
+    if (!here.empty() && place != dir_) unproven_[output.name] = place;
+    seen.merge(here);
+    if (FileSizes files = GuessInputs(output, seen); is_right(files)) return files;
+  }
+  return {};
+}
+
+std::string GoodCopies::NoteOnUnproven(const std::string& output) const {
+  if (!unproven_.contains(output)) return "";
+  return "; older files that cannot be proven to be its inputs may have some: see `skepctl dump " +
+         ShellWord(unproven_.at(output)) + "`";
+}
+
+FileRecord GoodCopies::InputsOf(const acid::AcidDirName& output, int64_t fingerprint) {
+  const FileSizes files = FindInputs(output, fingerprint);
   FileRecord inputs;
-  if (!is_right(files)) return inputs;
   const FileRecord& known = partition_.with_cleaned;
   for (const auto& [path, size] : files) {
     const std::string dir(table::DirectoryOfFile(path));

@@ -25,6 +25,14 @@ struct RepairedPartition {
   bool is_dropped = false;
 };
 
+// The copies of the table that are `top` or lie below it. Empty if it seems to hold none.
+std::vector<std::string> FindTableCopies(fs::FileSystem& fs,
+                                         const TableRow& table,
+                                         const std::string& top);
+
+// Whether the side file of a stream's data file keeps readers from its first `size` bytes.
+bool HasStaleSideFile(fs::FileSystem& fs, const std::string& data_file, int64_t size);
+
 // Thread-compatible. The arguments must outlive it.
 class GoodCopies {
  public:
@@ -37,13 +45,16 @@ class GoodCopies {
   // What the compaction has read that wrote `output`, which has that `fingerprint` in the record.
   // Empty if that is not known.
   FileRecord InputsOf(const acid::AcidDirName& output, int64_t fingerprint);
+  // A clause for the plan, if InputsOf has seen older files for that directory and left them out.
+  std::string NoteOnUnproven(const std::string& output) const;
 
  private:
   absl::StatusOr<bool> IsIntact(const std::string& dir,
                                 const FileRecord& record,
                                 const std::string& path);
   const std::vector<std::string>& OtherPlaces();
-  FileSizes GuessInputs(const acid::AcidDirName& output) const;
+  FileSizes GuessInputs(const acid::AcidDirName& output, const FileSizes& known) const;
+  FileSizes FindInputs(const acid::AcidDirName& output, int64_t fingerprint);
 
   fs::FileSystem& fs_;
   const RepairedPartition& partition_;
@@ -51,6 +62,7 @@ class GoodCopies {
   const std::string dir_;
   std::optional<std::vector<std::string>> other_places_;
   std::map<std::string, std::string> found_;
+  std::map<std::string, std::string> unproven_;  // by output: a place with files that it covers
 };
 
 }  // namespace skep::client

@@ -49,7 +49,8 @@ class PartitionRepair {
   absl::Status Run(RepairPlan& plan) {
     for (int64_t before = -1; before != after_.changes();) {
       before = after_.changes();
-      for (const auto check : {&PartitionRepair::CompareNames,
+      for (const auto check : {&PartitionRepair::FindStaleSideFiles,
+                               &PartitionRepair::CompareNames,
                                &PartitionRepair::CompareContents,
                                &PartitionRepair::FindStrangers,
                                &PartitionRepair::FindHidden,
@@ -60,6 +61,7 @@ class PartitionRepair {
         if (after_.changes() != before) break;
       }
     }
+    plan.in_question.write_ids = plan.in_question.write_ids.With(in_question_);
     if (after_.steps().empty() && partition_.record.damaged.empty()) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const auto differences, after_.ProblemsWith(partition_.record));
     if (!differences.empty() && !Ownership(table_).may_write()) {
@@ -78,6 +80,15 @@ class PartitionRepair {
 
  private:
   // -- the checks
+
+  absl::Status FindStaleSideFiles() {
+    for (const auto& [path, size] : record_.files) {
+      if (!path.ends_with('/') && table::MayGrow(table_.kind, path) &&
+          HasStaleSideFile(planned_, after_.PathOf(path), size))
+        after_.SetAside(acid::FlushLengthFileName(path), "it is stale, and hides committed rows");
+    }
+    return absl::OkStatus();
+  }
 
   absl::Status CompareNames() {
     SKEP_ASSIGN_OR_RETURN(const auto problems, after_.ProblemsWith(record_));
@@ -176,7 +187,7 @@ class PartitionRepair {
       if (place.empty()) {
         after_.SetAside(path, "it is damaged");
         // Only the check that misses it knows what its loss does to deletes.
-        if (is_missing) after_.Lose(path);
+        if (is_missing) after_.Lose(path, copies_.NoteOnUnproven(dir ? dir->name : ""));
       } else if (place != dir_) {
         after_.PutBack(path, place);
       }
@@ -283,6 +294,7 @@ class PartitionRepair {
   // Adopts the path, sets it aside, or asks. Returns whether it is adopted.
   bool Decide(const std::string& path, const std::string& obstacle, const std::string& why) {
     const IdSet ids = WriteIdsIn(path);
+    in_question_ = in_question_.With(ids);
     const std::optional<IdSet> committed = obstacle.empty() ? options_.CommittedOf(ids) : IdSet();
     if (committed == ids) {
       const auto dir = DirectoryAbove(path);
@@ -294,14 +306,16 @@ class PartitionRepair {
       if (!adopted_.insert(path).second) return true;
       after_.Add({.action = RepairStep::Action::kAdopt,
                   .path = path,
-                  .reason = "you say that it was committed",
+                  .reason = "you say that it was committed" + NoteOnReplaced(path),
                   .write_ids = ids});
     } else if (committed) {
       after_.SetAside(path, obstacle.empty() ? why : why + ", and " + obstacle);
     } else {
       planned_.Remove(after_.PathOf(path));
-      after_.Add(
-          {.action = RepairStep::Action::kAsk, .path = path, .reason = why, .write_ids = ids});
+      after_.Add({.action = RepairStep::Action::kAsk,
+                  .path = path,
+                  .reason = why + NoteOnReplaced(path),
+                  .write_ids = ids});
     }
     return committed == ids;
   }
@@ -364,6 +378,7 @@ class PartitionRepair {
   GoodCopies copies_;
   acid::Selection selection_;  // of the last CompareContents
   std::set<std::string> adopted_;
+  IdSet in_question_;
   int64_t undone_ = 0;
 };
 

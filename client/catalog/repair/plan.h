@@ -71,6 +71,8 @@ struct RepairPlan {
   // It only brings the table back into service, so another plan must follow.
   bool is_first_stage = false;
   IdSet aborted = {};  // then the write ids in the adopted directories that did not commit
+  NamedWrites in_question = {};                // those whose outcome the operator may give
+  std::vector<std::string> useless_from = {};  // directories that hold no copy of the table
 };
 
 }  // namespace skep::client

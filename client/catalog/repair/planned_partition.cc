@@ -26,6 +26,12 @@ IdSet WriteIdsIn(const std::string& path) {
   return ids;
 }
 
+std::string NoteOnReplaced(const std::string& path) {
+  const std::optional<acid::AcidDirName> dir = DirectoryAbove(path);
+  if (!dir || dir->kind != acid::DirKind::kBase) return "";
+  return "; it replaces the rows of all writes before write " + std::to_string(dir->max_write_id);
+}
+
 PlannedPartition::PlannedPartition(fs::FileSystem& fs, const RepairedPartition& partition)
     : fs_(fs),
       partition_(partition),
@@ -40,7 +46,12 @@ void PlannedPartition::Expect(const FileRecord& more) {
   record_.checksums.insert(more.checksums.begin(), more.checksums.end());
 }
 
-bool PlannedPartition::Has(const std::string& path) { return files_.Stat(PathOf(path)).ok(); }
+bool PlannedPartition::Has(const std::string& path) {
+  if (files_.Stat(PathOf(path)).ok()) return true;
+  // Only a listing shows a dangling link.
+  const auto beside = files_.List(fs::ParentPath(PathOf(path)));
+  return beside.ok() && std::ranges::count(*beside, fs::BaseName(path), &fs::DirEntry::name) > 0;
+}
 
 void PlannedPartition::Add(RepairStep step) {
   step.partition = record_.partition;
@@ -60,13 +71,26 @@ void PlannedPartition::Create(const std::string& path, const std::string& why) {
   Add({.action = RepairStep::Action::kCreate, .path = path, .reason = why});
 }
 
-void PlannedPartition::Copy(const std::string& path, const std::string& place) {
+void PlannedPartition::Copy(const std::string& path,
+                            const std::string& place,
+                            const std::string& note) {
   const std::string source = fs::JoinPath(place, path);
   files_.Add(PathOf(path), source);
   Add({.action = RepairStep::Action::kPutBack,
        .path = path,
+       .reason = note,
        .source = source,
        .contents = table::RecordedContents(record_, path)});
+}
+
+std::string PlannedPartition::NoteOnUnchecked(const std::string& path,
+                                              const std::string& place) const {
+  if (record_.checksums.contains(path)) return "";
+  const auto file = fs_.OpenForRead(fs::JoinPath(place, path));
+  const bool has_own =
+      file.ok() && table::FindOwnContents(**file, record_.files.at(path)).value_or(std::nullopt);
+  return has_own ? "only its size and the checksum inside it could be checked"
+                 : "only its size could be checked";
 }
 
 // The files beside it come first, because they say how to read it.
@@ -74,7 +98,9 @@ void PlannedPartition::PutBack(const std::string& path, const std::string& place
   const std::string lengths = acid::FlushLengthFileName(path);
   SetAside(path, "it is damaged");
   SetAside(lengths, "its data file is damaged");
-  if (fs_.Stat(fs::JoinPath(place, lengths)).ok()) Copy(lengths, place);
+  if (fs_.Stat(fs::JoinPath(place, lengths)).ok() &&
+      !HasStaleSideFile(fs_, fs::JoinPath(place, path), record_.files.at(path)))
+    Copy(lengths, place);
   const std::string top = TopOfPath(path);
   for (const fs::DirEntry& entry :
        fs_.List(fs::JoinPath(place, top)).value_or(std::vector<fs::DirEntry>())) {
@@ -82,11 +108,11 @@ void PlannedPartition::PutBack(const std::string& path, const std::string& place
     if (entry.name.starts_with('_') && acid::IsMarkerFile(entry.name) && !Has(marker))
       Copy(marker, place);
   }
-  Copy(path, place);
+  Copy(path, place, NoteOnUnchecked(path, place));
   put_back_.insert(path);
 }
 
-void PlannedPartition::Lose(const std::string& path) {
+void PlannedPartition::Lose(const std::string& path, const std::string& note) {
   const acid::AcidDirName dir = DirectoryAbove(path).value_or(acid::AcidDirName());
   IdSet ids = WriteIdsIn(path).Without({0});
   if (dir.kind == acid::DirKind::kBase && IsOutput(dir)) ids.AddRange(1, dir.max_write_id);
@@ -95,7 +121,7 @@ void PlannedPartition::Lose(const std::string& path) {
                                  ? "the rows that it deleted for " + writes + " return"
                                  : "its rows, which are from " +
                                        (ids.empty() ? "before the first write" : writes) +
-                                       ", are lost";
+                                       ", are lost" + note;
   Add({.action = RepairStep::Action::kLose, .path = path, .reason = effect, .write_ids = ids});
   Forget(path);
 }

@@ -16,6 +16,8 @@ namespace skep::client {
 std::optional<acid::AcidDirName> DirectoryAbove(const std::string& path);
 // 0 stands for original files.
 IdSet WriteIdsIn(const std::string& path);
+// A clause for the plan. Empty unless the path is a base.
+std::string NoteOnReplaced(const std::string& path);
 
 // The steps of a repair so far, and the files and the record that a partition will have after them.
 // Paths are relative to the partition. Thread-compatible.
@@ -52,11 +54,12 @@ class PlannedPartition {
   void Create(const std::string& path, const std::string& why);
   // `place` is a directory that has a good copy.
   void PutBack(const std::string& path, const std::string& place);
-  void Lose(const std::string& path);
+  void Lose(const std::string& path, const std::string& note = "");
   void LoseDeletesAfter(int64_t write_id, const std::string& why);
 
  private:
-  void Copy(const std::string& path, const std::string& place);
+  void Copy(const std::string& path, const std::string& place, const std::string& note = "");
+  std::string NoteOnUnchecked(const std::string& path, const std::string& place) const;
 
   fs::FileSystem& fs_;
   const RepairedPartition& partition_;

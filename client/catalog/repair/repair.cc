@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "client/catalog/repair/foreign_planner.h"
+#include "client/catalog/repair/good_copies.h"
 #include "client/catalog/repair/partition_planner.h"
+#include "client/catalog/repair/planned_file_system.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "client/session/transaction_core.h"
@@ -115,9 +117,23 @@ class TablePlanner {
       SKEP_ASSIGN_OR_RETURN(partition.record, FetchRecord(names[i], /*with_cleaned=*/false));
       SKEP_ASSIGN_OR_RETURN(partition.with_cleaned, FetchRecord(names[i], /*with_cleaned=*/true));
       partition.is_dropped = dropped_.contains(names[i]);
-      SKEP_RETURN_IF_ERROR(PlanPartition(fs_, partition, options_, plan_));
+      ClearWayTo(names[i]);
+      SKEP_RETURN_IF_ERROR(PlanPartition(cleared_, partition, options_, plan_));
     }
     return txn->Commit();
+  }
+
+  // Sets aside a file in the place of the partition's directory, or of one above it.
+  void ClearWayTo(const std::string& partition) {
+    if (fs::IsObjectStore(table().location)) return;
+    for (std::string name = partition; !name.empty(); name = fs::ParentPath(name)) {
+      const std::string path = fs::JoinPath(table().location, name);
+      const absl::StatusOr<fs::FileInfo> info = cleared_.Stat(path);
+      if (!info.ok() || info->kind == fs::EntryKind::kDirectory) continue;
+      cleared_.Remove(path);
+      if (std::ranges::count(plan_.steps, name, &RepairStep::path) == 0)
+        plan_.steps.push_back({.path = name, .reason = "it is a file where a directory belongs"});
+    }
   }
 
   absl::Status ChoosePartitions(std::vector<std::string>& names) {
@@ -177,6 +193,7 @@ class TablePlanner {
 
   Session& session_;
   fs::FileSystem& fs_;
+  PlannedFileSystem cleared_{fs_};  // without the files that ClearWayTo sets aside
   const RepairOptions& options_;
   RepairPlan plan_;
   std::set<std::string> dropped_;
@@ -248,7 +265,11 @@ absl::StatusOr<RepairPlan> PlanRepair(Session& session,
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, FetchRepairable(session, fs, name));
   for (const std::string& copy : options.from)
     SKEP_RETURN_IF_ERROR(Annotate(fs.List(copy).status(), "--from"));
-  return TablePlanner(session, fs, options, table).Run();
+  SKEP_ASSIGN_OR_RETURN(RepairPlan plan, TablePlanner(session, fs, options, table).Run());
+  for (const std::string& copy : options.from) {
+    if (FindTableCopies(fs, table, copy).empty()) plan.useless_from.push_back(copy);
+  }
+  return plan;
 }
 
 absl::StatusOr<std::set<std::string>> CarryOut(Session& session,

@@ -11,6 +11,7 @@
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/files/file_auditor.h"
+#include "client/cli/output/advice.h"
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
@@ -76,6 +77,7 @@ class RepairCommandRun {
         SKEP_ASSIGN_OR_RETURN(plan, MakePlan());
       }
       Show(plan);
+      if (plans == 1) WarnOfIdleOptions(plan);
       SKEP_RETURN_IF_ERROR(Advise(plan));
       if (!commands_.empty() || (run_.global().dry_run && !plan.steps.empty()))
         return Report(/*is_done=*/false);
@@ -132,6 +134,7 @@ class RepairCommandRun {
       if (acid::IsMarkerFile(fs::BaseName(step.path))) return "";
       const std::string place = step.source.substr(0, step.source.size() - step.path.size() - 1);
       detail = "from " + (fs::IsInside(plan.table.location, place) ? "the trash" : place);
+      if (!step.reason.empty()) detail += "; " + step.reason;
     }
     return fmt::format(
         "  {:<9}  {}: {}\n", NameOfAction(step.action), PathOf(step), Printable(detail));
@@ -190,8 +193,26 @@ class RepairCommandRun {
           "will repeat their rows");
   }
 
+  void WarnOfIdleOptions(const RepairPlan& plan) {
+    for (const std::string& path : plan.useless_from)
+      run_.Warn(fmt::format("found no copy of {} in {}; give the table's own directory as --from",
+                            target_.name().ToString(),
+                            path));
+    const auto named =
+        ParseWrites(WithAnswer(given_.aborted, WithAnswer(given_.committed, "all")), "")
+            .value_or(client::NamedWrites());
+    const auto warn = [&](const std::string& what, const IdSet& ids) {
+      if (!ids.empty())
+        run_.Warn("you name " + what + FormatRanges(ids) +
+                  ", which is not in question in this plan");
+    };
+    warn("write ", named.write_ids.Without(plan.in_question.write_ids));
+    warn("v", named.compactions.Without(plan.in_question.compactions));
+  }
+
   std::string CommandLine(const Repair& options) const {
-    std::string line = RepairCommand(target_.name(), target_.partition);
+    std::string line =
+        ForSameServer(run_.global(), RepairCommand(target_.name(), target_.partition));
     for (const std::string& path : options.from) line += " --from " + ShellWord(path);
     if (!options.committed.empty()) line += " --committed " + options.committed;
     if (!options.aborted.empty()) line += " --aborted " + options.aborted;
