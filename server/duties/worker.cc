@@ -205,7 +205,8 @@ void Worker::Work(const state::ClaimedCompaction& claimed) {
 void Worker::Conclude(const absl::StatusOr<compact::CompactionResult>& result,
                       const compact::CompactionRequest& request) {
   if (!result.ok()) {
-    const bool stopped = ReasonOf(result.status()) == ErrorReason::kShuttingDown;
+    const bool stopped = ReasonOf(result.status()) == ErrorReason::kShuttingDown ||
+                         MetadataOf(result.status())["state"] == "INITIATED";
     return GiveUp(stopped                      ? CompactionState::kInitiated
                   : IsRefusal(result.status()) ? CompactionState::kRefused
                                                : CompactionState::kFailed,

@@ -253,6 +253,7 @@ struct LockComponent {
   LockKind kind = LockKind::kSharedRead;
   std::optional<WriteOp> op;  // none: reads, or DDL that writes no rows
   bool dynamic = false;       // partitions known only after the statement ran
+  bool appends_pass = false;  // LCM-7
 };
 struct AcquireLocks {
   TxnId txn;  // none: outside any transaction, kept by heartbeats of its own

@@ -296,7 +296,8 @@ class Checker {
       return database.resource.table.empty() && !below.resource.table.empty() &&
              database.kind == LockKind::kSharedRead && below.kind == LockKind::kExclusive;
     };
-    return SameOwner(a, b) || !ResourcesOverlap(a.resource, b.resource) ||
+    const bool one_passes = a.appends_pass && b.appends_pass && a.kind != b.kind;  // LCM-7
+    return SameOwner(a, b) || one_passes || !ResourcesOverlap(a.resource, b.resource) ||
            !LocksConflict(a.kind, b.kind) || exempt(a, b) || exempt(b, a);
   }
 
@@ -306,10 +307,10 @@ class Checker {
     const LockRow* first = nullptr;
     const LockRow* other = nullptr;
   };
-  using ByKind = std::map<LockKind, Holders>;
+  using ByKind = std::map<std::pair<LockKind, bool>, Holders>;
 
   static void Hold(ByKind& held, const LockRow& lock) {
-    Holders& of_kind = held[lock.kind];
+    Holders& of_kind = held[{lock.kind, lock.appends_pass}];
     if (of_kind.first == nullptr) {
       of_kind.first = &lock;
     } else if (of_kind.other == nullptr && !SameOwner(*of_kind.first, lock)) {

@@ -286,6 +286,7 @@ void Columns(Io& io, Row& row) {
   io("host", row.host);
   io("agent", row.agent);
   io("session", row.session);
+  if (Since(io, 18)) io("appends_pass", row.appends_pass);
 }
 
 template <class Io, RowOf<CompactionRow> Row>

@@ -313,7 +313,8 @@ struct LockRow {
   std::string user;
   std::string host;
   std::string agent;
-  int64_t session = 0;  // outside transactions: the client process; 0: unknown
+  int64_t session = 0;        // outside transactions: the client process; 0: unknown
+  bool appends_pass = false;  // LCM-7
   friend bool operator==(const LockRow&, const LockRow&) = default;
 };
 

@@ -27,6 +27,7 @@ bool MayHoldTogether(const HeldLock& a, const HeldLock& b) {
   if (!Meet(a.resource.table, b.resource.table)) return true;
   if (!Meet(a.resource.partition, b.resource.partition)) return true;
   if (kTogether[static_cast<int>(a.kind)][static_cast<int>(b.kind)]) return true;
+  if (a.appends_pass && b.appends_pass && a.kind != b.kind) return true;
   // Who reads the database does not keep anybody from a table of it, nor the other way round.
   return (IsDatabaseReader(a) && IsBelowDatabase(b)) || (IsDatabaseReader(b) && IsBelowDatabase(a));
 }

@@ -174,7 +174,8 @@ void Truth::CheckLocks() {
       const LockRow& later = *granted[i];
       if (earlier.lock == later.lock) continue;
       if (!earlier.txn.is_none() && earlier.txn == later.txn) continue;
-      if (!MayHoldTogether({earlier.resource, earlier.kind}, {later.resource, later.kind})) {
+      if (!MayHoldTogether({earlier.resource, earlier.kind, earlier.appends_pass},
+                           {later.resource, later.kind, later.appends_pass})) {
         report_(fmt::format(
             "locks {} and {} are held together", earlier.lock.value(), later.lock.value()));
       }

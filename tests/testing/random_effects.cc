@@ -163,6 +163,7 @@ LockRow RandomEffects::Lock() {
   row.request_time = Time();
   row.acquire_time = Time();
   row.session = row.lock.value() % 3;
+  row.appends_pass = row.lock.value() % 2 == 0;
   row.user = Text();
   row.host = Text();
   row.agent = Text();
@@ -224,8 +225,8 @@ Effect RandomEffects::NextPut(int kind) {
     case 3:
       return Put<TableRow>{Table()};
     case 4:
-      return Put<DroppedTableRow>{
-          DroppedTableRow{NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin(), Text(), Time(), Coin()}};
+      return Put<DroppedTableRow>{DroppedTableRow{
+          NextId<TableId>(), Name(), "/w/" + Text(), seq(), Coin(), Text(), Time(), Coin()}};
     case 5:
       return Put<PartitionRow>{
           {NextId<TableId>(),

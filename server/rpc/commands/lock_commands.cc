@@ -29,6 +29,8 @@ absl::StatusOr<state::LockComponent> ReadComponent(const v1::LockComponent& from
                           FromProto(from.operation(), FieldOf("components", index, "operation")));
   }
   component.dynamic = from.dynamic_partitions();
+  component.appends_pass = from.appends_pass() && (component.kind == LockKind::kSharedWrite ||
+                                                   component.kind == LockKind::kExclWrite);
   if (component.dynamic && !component.op) {
     return BadField(FieldOf("components", index, "dynamic_partitions"),
                     "without a write operation");

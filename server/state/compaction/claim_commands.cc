@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/state/compaction/compaction_rules.h"
+#include "server/state/compaction/giving_way.h"
 #include "server/state/compaction/install_lock.h"
 #include "server/state/compaction/request_checks.h"
 #include "server/state/errors.h"
@@ -46,6 +47,13 @@ bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
 void NoteActiveWorker(State::Impl& s, const std::string& worker, Now now) {
   std::erase_if(s.active_workers, [&](const auto& entry) { return entry.second <= now.mono; });
   s.active_workers[worker] = now.mono + std::chrono::minutes(1);
+}
+
+// Tells a worker what has become of the compaction whose claim it has lost.
+absl::Status WithState(const absl::Status& error, CompactionState state) {
+  auto metadata = MetadataOf(error);
+  metadata["state"] = CompactionStateName(state);
+  return MakeError(ReasonOf(error), MessageOf(error), metadata);
 }
 
 // Back to where another worker may take it.
@@ -156,12 +164,8 @@ absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
         id, "continue", fmt::format("claim {} {}; discard its output", claim, how));
   };
   if (row->claim != claim) return lost(fmt::format("was superseded by claim {}", row->claim));
-  if (row->state == CompactionState::kCancelled) {
-    const absl::Status error = lost("has ended, the compaction is CANCELLED");
-    auto metadata = MetadataOf(error);
-    metadata["state"] = "CANCELLED";
-    return MakeError(ReasonOf(error), MessageOf(error), metadata);
-  }
+  if (row->state == CompactionState::kCancelled)
+    return WithState(lost("has ended, the compaction is CANCELLED"), row->state);
   if (row->state != CompactionState::kWorking) {
     return lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
   }
@@ -237,6 +241,11 @@ absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now,
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
   NoteActiveWorker(s, row.worker, now);
+  if (MustGiveWay(s, row.txn)) {
+    const std::string why = "it gave way to a request for an EXCLUSIVE lock";
+    s.EndTxn(row.txn, {AbortCause::kCompaction, Impl::EndedBy::kServer, why}, now, unit);
+    return WithState(CompactionMayNot(command.id, "continue", why), CompactionState::kInitiated);
+  }
   if (row.bytes != command.bytes) {
     row.bytes = command.bytes;
     s.queue.Save(row, unit);

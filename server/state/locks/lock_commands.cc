@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/compaction/giving_way.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -24,7 +25,7 @@ int64_t FingerprintOf(const AcquireLocks& c) {
     print.Add(component.resource.database).Add(component.resource.table);
     print.Add(component.resource.partition).Add(static_cast<int64_t>(component.kind));
     print.Add(component.op ? static_cast<int64_t>(*component.op) : -1)
-        .Add(int64_t{component.dynamic});
+        .Add(int64_t{component.dynamic} + 2 * int64_t{component.appends_pass});
   }
   return print.value();
 }
@@ -60,6 +61,7 @@ absl::StatusOr<LockRows::Component> State::Impl::MakeLockComponent(const LockCom
   made.op = component.op.value_or(WriteOp::kInsert);
   made.declares = component.op.has_value();
   made.dynamic = component.dynamic;
+  made.appends_pass = component.appends_pass;
   LockResource resource = component.resource;
   if (!resource.table.empty()) {
     const TableName name{resource.database, resource.table};
@@ -113,8 +115,9 @@ LockAnswer State::Impl::Enqueue(
   const TxnId txn = request.txn;
   LockRequest asked{id, LockOwner::Of(id, txn, session), {}, options.reader_bypass.count() > 0};
   for (const auto& component : request.components) {
-    asked.targets.push_back(
-        {registry.LockKey(component.table, *component.resource), component.kind});
+    asked.targets.push_back({registry.LockKey(component.table, *component.resource),
+                             component.kind,
+                             component.appends_pass});
   }
   const LockAdded added = lock_table.Add(std::move(asked), if_blocked);
   if (added.state == LockState::kNotAcquired) {
@@ -132,6 +135,7 @@ LockAnswer State::Impl::Enqueue(
   if (added.state == LockState::kAcquired) {
     request.set_state(LockState::kAcquired);
     request.acquire_time = now.wall;
+    request.granted_seq = unit.seq();
   }
   if (!txn.is_none()) {
     const CommitSeq snapshot = txns.Find(txn)->row.snapshot_seq;
@@ -170,7 +174,7 @@ void State::Impl::EndBypasses(Now now, Unit& unit) {
 
 void State::Impl::NoteBypass(LockId granted) {
   const TxnId txn = lock_rows.Find(granted)->txn;
-  if (options.reader_bypass.count() == 0 || txn.is_none()) return;
+  if (txn.is_none()) return;
   for (LockId waiting : lock_table.WaitingOf(LockOwner::OfTxn(txn))) {
     maybe_circles.push_back(waiting);
   }
@@ -194,6 +198,7 @@ absl::StatusOr<LockAnswer> State::Lock(const AcquireLocks& command, Now now, Uni
   s.Remember(command.request, RequestKind::kLock, fingerprint, answer.lock.value(), 1, now, unit);
   if (answer.state == LockState::kAcquired) return answer;
 
+  HurryCompactions(s, answer.lock, now);
   const std::string cycle = s.BreakDeadlocks(answer.lock, now, unit);
   // The caller has its answer from here, not from a notice.
   std::erase_if(s.notices, [&](const LockNotice& notice) { return notice.lock == answer.lock; });

@@ -43,12 +43,12 @@ class Search {
     for (const Place& place : waiting.places) {
       if (found_) return;
       if (queue_.Covered(privileges, place)) continue;
-      ForEachConflictingQueue(place, LockState::kAcquired, [&](const Queue& holders) {
-        ReadHolders(holders, waiting, place, remember);
+      ForEachBlockingQueue(place, LockState::kAcquired, [&](const Queue& holders, bool earlier) {
+        ReadHolders(holders, waiting, place, earlier ? Remember::kNo : remember, earlier);
         return !found_;
       });
       if (found_) return;
-      ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& waiters) {
+      ForEachBlockingQueue(place, LockState::kWaiting, [&](const Queue& waiters, bool) {
         ReadWaiters(waiters, waiting, place, remember, passed);
         return !found_;
       });
@@ -58,9 +58,11 @@ class Search {
   void ReadHolders(const Queue& holders,
                    const Record& waiting,
                    const Place& place,
-                   Remember remember) {
+                   Remember remember,
+                   bool only_earlier) {
     if (remember == Remember::kYes && !read_holders_.insert(&holders).second) return;
     for (const auto& [id, holder] : holders) {
+      if (only_earlier && id > waiting.id()) return;
       if (!SameTxn(waiting, *holder)) Reach({&waiting, holder, place});
       if (found_) return;
     }
@@ -160,7 +162,8 @@ std::optional<LockDeadlock> FindCycle(const LockQueue& queue, const Record& wait
 
 LockTarget TargetOf(const Place& place) {
   LockTarget target;
-  target.kind = place.kind;
+  target.kind = LockKindOf(place.kind);
+  target.appends_pass = place.kind == Kind::kAppend || place.kind == Kind::kRowChange;
   const Node* node = place.node;
   if (node->parent != nullptr && node->parent->parent != nullptr) {
     target.resource.partition = node->name;

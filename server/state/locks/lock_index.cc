@@ -5,29 +5,45 @@
 namespace skep::state::locks {
 namespace {
 
-KindSet ConflictingKinds(LockKind kind) {
+KindSet ConflictingKinds(Kind kind) {
   KindSet set = 0;
   for (size_t k = 0; k < kKinds; ++k) {
-    const auto other = static_cast<LockKind>(k);
-    if (LocksConflict(kind, other)) set |= BitOf(other);
+    const auto other = static_cast<Kind>(k);
+    if (LocksConflict(LockKindOf(kind), LockKindOf(other))) set |= BitOf(other);
   }
   return set;
 }
 
 }  // namespace
 
-KindSet ConflictsAbove(LockKind kind, const Node& node, const Node& outer) {
+Kind KindOf(const LockTarget& target) {
+  switch (target.kind) {
+    case LockKind::kSharedRead:
+      return Kind::kSharedRead;
+    case LockKind::kSharedWrite:
+      return target.appends_pass ? Kind::kAppend : Kind::kSharedWrite;
+    case LockKind::kExclWrite:
+      return target.appends_pass ? Kind::kRowChange : Kind::kExclWrite;
+    case LockKind::kExclusive:
+      break;
+  }
+  return Kind::kExclusive;
+}
+
+LockKind LockKindOf(Kind kind) { return static_cast<LockKind>((static_cast<int>(kind) + 1) / 2); }
+
+KindSet ConflictsAbove(Kind kind, const Node& node, const Node& outer) {
   KindSet kinds = ConflictingKinds(kind);
-  if (kind == LockKind::kExclusive && outer.is_database() && !node.is_database()) {
-    kinds &= static_cast<KindSet>(~BitOf(LockKind::kSharedRead));  // LCM-4
+  if (kind == Kind::kExclusive && outer.is_database() && !node.is_database()) {
+    kinds &= static_cast<KindSet>(~BitOf(Kind::kSharedRead));  // LCM-4
   }
   return kinds;
 }
 
-KindSet ConflictsBelow(LockKind kind, const Node& node) {
+KindSet ConflictsBelow(Kind kind, const Node& node) {
   KindSet kinds = ConflictingKinds(kind);
-  if (kind == LockKind::kSharedRead && node.is_database()) {
-    kinds &= static_cast<KindSet>(~BitOf(LockKind::kExclusive));  // LCM-4
+  if (kind == Kind::kSharedRead && node.is_database()) {
+    kinds &= static_cast<KindSet>(~BitOf(Kind::kExclusive));  // LCM-4
   }
   return kinds;
 }
@@ -42,10 +58,10 @@ bool PlacesConflict(const Place& a, const Place& b) {
   return false;
 }
 
-bool LockCovers(LockKind held, const Node& at, LockKind asked, const Node& on) {
+bool LockCovers(Kind held, const Node& at, Kind asked, const Node& on) {
   if (held < asked) return false;
   if (&at == &on) return true;
-  if (held == LockKind::kSharedRead && at.is_database()) return false;
+  if (held == Kind::kSharedRead && at.is_database()) return false;
   for (const Node* outer = on.parent; outer != nullptr; outer = outer->parent) {
     if (outer == &at) return true;
   }
@@ -95,7 +111,8 @@ Places Index::PlacesOf(const LockRequest& request) {
   targets.erase(std::unique(targets.begin(), targets.end()), targets.end());
   Places places;
   places.reserve(targets.size());
-  for (const LockTarget& target : targets) places.push_back({Make(target.resource), target.kind});
+  for (const LockTarget& target : targets)
+    places.push_back({Make(target.resource), KindOf(target)});
   return places;
 }
 

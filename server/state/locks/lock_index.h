@@ -19,10 +19,15 @@
 
 namespace skep::state::locks {
 
-inline constexpr size_t kKinds = 4;
-using KindSet = uint8_t;  // bit k = LockKind k
+// A LockKind together with `appends_pass`. Each conflicts with all that the one before it does.
+enum class Kind { kSharedRead, kAppend, kSharedWrite, kRowChange, kExclWrite, kExclusive };
+inline constexpr size_t kKinds = 6;
+using KindSet = uint8_t;  // bit k = Kind k
 
-constexpr KindSet BitOf(LockKind kind) {
+Kind KindOf(const LockTarget& target);
+LockKind LockKindOf(Kind kind);
+
+constexpr KindSet BitOf(Kind kind) {
   return static_cast<KindSet>(1u << static_cast<unsigned>(kind));
 }
 
@@ -49,7 +54,7 @@ struct Node {
 // A distinct component of a request.
 struct Place {
   Node* node = nullptr;
-  LockKind kind = LockKind::kSharedRead;
+  Kind kind = Kind::kSharedRead;
 };
 
 using Places = absl::InlinedVector<Place, 1>;
@@ -89,15 +94,15 @@ std::vector<Record*> WaitingOf(const OwnerRecord& owner);
 
 // Kinds that conflict with `kind` at `node` when they are held at `node` or at a container `outer`
 // of it …
-KindSet ConflictsAbove(LockKind kind, const Node& node, const Node& outer);
+KindSet ConflictsAbove(Kind kind, const Node& node, const Node& outer);
 // … or at something within `node`.
-KindSet ConflictsBelow(LockKind kind, const Node& node);
+KindSet ConflictsBelow(Kind kind, const Node& node);
 
 // One of the places is at the other or around it, and the kinds conflict there.
 bool PlacesConflict(const Place& a, const Place& b);
 // a lock held at `at` covers one that is asked for at `on`: the same or a wider scope and the
 // same or a stronger kind, but SHARED_READ on a database covers nothing below it.
-bool LockCovers(LockKind held, const Node& at, LockKind asked, const Node& on);
+bool LockCovers(Kind held, const Node& at, Kind asked, const Node& on);
 
 // Own requests never block; outside transactions every request is another's (LCM-3).
 bool SameTxn(const Record& a, const Record& b);
@@ -123,14 +128,15 @@ class Index {
   std::unordered_map<std::string, std::unique_ptr<Node>> databases_;
 };
 
-// Calls visit(queue) for each queue of granted (or waiting) requests that conflict with `place`,
-// until it returns false. False if a visit did.
+// Calls visit(queue, kind) for each queue of granted (or waiting) requests that conflict with
+// `place`, until it returns false. False if a visit did.
 template <class Visit>
 bool ForEachConflictingQueue(const Place& place, LockState state, Visit visit) {
   const bool granted = state == LockState::kAcquired;
   auto some = [&](const Queues& queues, KindSet kinds) {
     for (size_t k = 0; k < kKinds; ++k) {
-      if ((kinds >> k & 1) != 0 && !queues[k].empty() && !visit(queues[k])) return false;
+      if ((kinds >> k & 1) != 0 && !queues[k].empty() && !visit(queues[k], static_cast<Kind>(k)))
+        return false;
     }
     return true;
   };
@@ -140,6 +146,17 @@ bool ForEachConflictingQueue(const Place& place, LockState state, Visit visit) {
   }
   const KindSet kinds = ConflictsBelow(place.kind, *place.node);
   return some(granted ? place.node->granted_below : place.node->waiting_below, kinds);
+}
+
+// The same for the queues that can block `place`. Calls visit(queue, only_earlier), where the flag
+// says that even a granted request blocks only if it came earlier (LCM-7).
+template <class Visit>
+bool ForEachBlockingQueue(const Place& place, LockState state, Visit visit) {
+  return ForEachConflictingQueue(place, state, [&](const Queue& queue, Kind kind) {
+    if (place.kind == Kind::kAppend && kind == Kind::kRowChange) return true;
+    const bool only_earlier = place.kind == Kind::kRowChange && kind == Kind::kAppend;
+    return (only_earlier && state == LockState::kWaiting) || visit(queue, only_earlier);
+  });
 }
 
 }  // namespace skep::state::locks

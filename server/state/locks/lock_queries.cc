@@ -130,7 +130,10 @@ bool State::Impl::IsStale(LockId lock) const {
   const bool waited = request.waited_until > txn->row.snapshot_seq;
   std::set<TableId> unchanged;  // a request may name thousands of partitions of one table
   for (const auto& c : request.components) {
-    if (c.kind >= LockKind::kExclWrite && MissesLockedChange(*this, *txn, c)) return true;
+    // Since the grant there can only have been appends, which count as coming later.
+    const bool is_current = c.appends_pass && txn->row.snapshot_seq >= request.granted_seq;
+    if (c.kind >= LockKind::kExclWrite && !is_current && MissesLockedChange(*this, *txn, c))
+      return true;
     if (!waited || c.kind == LockKind::kSharedRead || unchanged.contains(c.table)) continue;
     if (MissesAwaitedWrite(*this, *txn, c)) return true;
     if (!c.table.is_none()) unchanged.insert(c.table);

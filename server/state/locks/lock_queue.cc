@@ -49,7 +49,7 @@ Record& LockQueue::Enter(const LockRequest& request, LockState state) {
   record.readers_pass = request.readers_pass;
   record.only_reads =
       std::all_of(record.places.begin(), record.places.end(), [](const Place& place) {
-        return place.kind == LockKind::kSharedRead;
+        return place.kind == Kind::kSharedRead;
       });
   OwnerRecord& owner = owners_[record.owner()];
   Link(record, owner);
@@ -64,7 +64,7 @@ Record& LockQueue::Enter(const LockRequest& request, LockState state) {
 }
 
 void LockQueue::Count(Held& held, const Record& record, int32_t sign) {
-  const auto count = [&](const Node* node, auto member, LockKind kind) {
+  const auto count = [&](const Node* node, auto member, Kind kind) {
     Holding& holding = held[node];
     (holding.*member)[static_cast<size_t>(kind)] += sign;
     if (!HasAny(holding.self, ~KindSet{0}) && !HasAny(holding.below, ~KindSet{0})) held.erase(node);
@@ -125,7 +125,7 @@ bool LockQueue::HeldCovers(const OwnerRecord& owner, const Place& place) const {
     if (it == held->end()) continue;
     for (auto k = static_cast<size_t>(place.kind); k < kKinds; ++k) {
       if (it->second.self[k] > 0 &&
-          LockCovers(static_cast<LockKind>(k), *outer, place.kind, *place.node)) {
+          LockCovers(static_cast<Kind>(k), *outer, place.kind, *place.node)) {
         return true;
       }
     }
@@ -214,7 +214,7 @@ Record* LockQueue::FindBlocker(const Record& record) const {
   for (const Place& place : record.places) {
     if (Covered(owner, place)) continue;
     Record* latest = nullptr;
-    ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& queue) {
+    ForEachBlockingQueue(place, LockState::kWaiting, [&](const Queue& queue, bool) {
       for (auto it = queue.lower_bound(record.id()); it != queue.begin();) {
         Record* other = (--it)->second;
         if (latest != nullptr && other->id() < latest->id()) break;
@@ -226,8 +226,9 @@ Record* LockQueue::FindBlocker(const Record& record) const {
       return true;
     });
     if (latest != nullptr) return latest;
-    ForEachConflictingQueue(place, LockState::kAcquired, [&](const Queue& queue) {
+    ForEachBlockingQueue(place, LockState::kAcquired, [&](const Queue& queue, bool only_earlier) {
       for (const auto& [id, other] : queue) {
+        if (only_earlier && id > record.id()) break;
         if (SameTxn(record, *other)) continue;
         latest = other;
         return false;
@@ -247,11 +248,11 @@ void LockQueue::ForEachBlocker(const Record& record,
   PassMemo memo(*this, owner);
   for (const Place& place : record.places) {
     if (Covered(owner, place)) continue;
-    ForEachConflictingQueue(place, state, [&](const Queue& queue) {
+    ForEachBlockingQueue(place, state, [&](const Queue& queue, bool only_earlier) {
       int64_t left = per_queue;
       for (auto it = queue.begin(); it != queue.end() && left > 0; ++it) {
         const Record& other = *it->second;
-        if (state == LockState::kWaiting && it->first >= record.id()) break;
+        if ((state == LockState::kWaiting || only_earlier) && it->first >= record.id()) break;
         if (SameTxn(record, other)) continue;
         if (state == LockState::kWaiting && (PassesAsReader(record, other) || memo.Passes(other))) {
           continue;
@@ -277,8 +278,8 @@ bool LockQueue::Holds(const OwnerRecord& owner, const LockTarget& target) const 
     const bool is_asked_one = outer == target.resource;
     return HoldsAny(owner, [&](const Place& own) {
       const bool covers_itself_only =
-          own.kind == LockKind::kSharedRead && own.node->is_database() && !is_asked_one;
-      return !covers_itself_only && LockCovers(own.kind, *own.node, target.kind, *node);
+          own.kind == Kind::kSharedRead && own.node->is_database() && !is_asked_one;
+      return !covers_itself_only && LockCovers(own.kind, *own.node, KindOf(target), *node);
     });
   }
   return false;
@@ -306,7 +307,7 @@ bool LockQueue::MayBeWaitedFor(const LockOwner& owner) const {
   for (const Record* record = found->first; record != nullptr; record = record->next_of_owner) {
     for (const Place& place : record->places) {
       const bool nobody =
-          ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& queue) {
+          ForEachConflictingQueue(place, LockState::kWaiting, [&](const Queue& queue, Kind) {
             // Nobody waits for one that came later and waits itself.
             const LockId from = record->granted ? LockId() : record->id();
             for (auto it = queue.upper_bound(from); it != queue.end(); ++it) {
@@ -323,7 +324,8 @@ bool LockQueue::MayBeWaitedFor(const LockOwner& owner) const {
 const Record* LockQueue::GrantedConflict(const Record& record) const {
   const Record* found = nullptr;
   for (const Place& place : record.places) {
-    ForEachConflictingQueue(place, LockState::kAcquired, [&](const Queue& queue) {
+    ForEachBlockingQueue(place, LockState::kAcquired, [&](const Queue& queue, bool only_earlier) {
+      if (only_earlier) return true;
       for (const auto& [id, other] : queue) {
         if (other == &record || SameTxn(record, *other)) continue;
         found = other;

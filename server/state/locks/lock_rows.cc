@@ -19,6 +19,7 @@ std::vector<LockRow> LockRows::RowsOf(LockId lock, const Request& request) const
     row.state = component.state;
     if (component.declares) row.op = component.op;
     row.dynamic = component.dynamic;
+    row.appends_pass = component.appends_pass;
     row.request_time = request.request_time;
     row.acquire_time = request.acquire_time;
     row.user = request.client->user;
@@ -54,7 +55,7 @@ void LockRows::Grant(LockId lock, Timestamp when, Unit& unit) {
   CounterOf(request) -= std::ssize(request.components);
   request.set_state(LockState::kAcquired);
   request.acquire_time = when;
-  request.waited_until = unit.seq();
+  request.waited_until = request.granted_seq = unit.seq();
   Put(lock, request, unit);
   CounterOf(request) += std::ssize(request.components);
 }
@@ -85,6 +86,7 @@ void LockRows::Load(const StoredState& stored, Clients& clients) {
     component.op = row.op.value_or(WriteOp::kInsert);
     component.declares = row.op.has_value();
     component.dynamic = row.dynamic;
+    component.appends_pass = row.appends_pass;
     component.state = row.state;
     ++CounterOf(request);
   }

@@ -24,8 +24,9 @@ class LockRows {
     ResourceRef resource;
     LockKind kind : 8 = LockKind::kSharedRead;
     WriteOp op : 8 = WriteOp::kInsert;  // if it declares one
-    bool declares = false;
-    bool dynamic = false;
+    bool declares : 1 = false;
+    bool dynamic : 1 = false;
+    bool appends_pass : 1 = false;
     LockState state : 8 = LockState::kWaiting;  // the request's, as in its rows
   };
   struct Request {
@@ -36,6 +37,7 @@ class LockRows {
     // The write batch that ended its wait; none if it did not wait. This is not stored, so after a
     // load it is later than every snapshot.
     CommitSeq waited_until;
+    CommitSeq granted_seq{INT64_MAX};              // likewise, but also if it did not wait
     absl::InlinedVector<Component, 1> components;  // from 1; never empty
 
     LockState state() const { return components.front().state; }

@@ -107,7 +107,7 @@ absl::StatusOr<LockTable::Loaded> LockTable::Load(std::span<const LockRow> rows,
       next.request.owner = LockOwner::Of(row.lock, row.txn, row.session);
       next.state = row.state;
     }
-    stored.back().request.targets.push_back({row.resource, row.kind});
+    stored.back().request.targets.push_back({row.resource, row.kind, row.appends_pass});
   }
   Loaded loaded;
   Impl& impl = *loaded.table.impl_;

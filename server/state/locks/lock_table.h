@@ -63,6 +63,7 @@ class LockOwner {
 struct LockTarget {
   LockResource resource;
   LockKind kind = LockKind::kSharedRead;
+  bool appends_pass = false;  // LCM-7
 
   std::string ToString() const;  // "EXCL_WRITE on sales.orders"
   friend auto operator<=>(const LockTarget&, const LockTarget&) = default;
@@ -117,6 +118,8 @@ struct LockDeadlock {
 // is blocked by a conflicting one of another owner that is granted, or that waits and came earlier
 // (LCM-1: lock ids are the queue), except
 //   - LCM-4: SHARED_READ on a database and EXCLUSIVE on something in it do not conflict;
+//   - LCM-7: among components with `appends_pass`, EXCL_WRITE blocks no SHARED_WRITE, and is
+//     blocked only by those that came earlier and are granted;
 //   - what an own granted lock of the same or a wider scope and the same or a stronger kind
 //   covers is
 //     blocked by nothing; SHARED_READ on a database covers nothing below it;
@@ -124,8 +127,8 @@ struct LockDeadlock {
 //     requester's own transaction;
 //   - LCQ-1, where it is wanted: a request for SHARED_READ alone passes a waiting one for a while.
 //
-// Invariants after each call: granted locks of different owners never conflict; every waiting
-// request is blocked by another one.
+// Invariants after each call: granted locks of different owners conflict only by LCM-7; every
+// waiting request is blocked by another one.
 //
 // Costs, R = components of the request: Add and Release O(R · log n) plus what they grant; who
 // waits elsewhere, or waits for the same in a longer queue, costs nothing. A waiting request that
@@ -159,7 +162,8 @@ class LockTable {
 
   // Takes a request away, granted or waiting; unknown ids are ignored (LCU-3). Returns the requests
   // granted by that, in the order of their grants, oldest first among those that the same release
-  // lets through.
+  // lets through. A granted append may block a waiting request that it did not block before, so ask
+  // FindDeadlock for each of WaitingOf(its owner).
   //
   // After a granted lock was taken from a transaction that lives on its own waiting requests
   // may have lost a privilege and now wait in a circle: ask FindDeadlock for each of

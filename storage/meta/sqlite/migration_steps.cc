@@ -350,6 +350,10 @@ constexpr std::string_view kFailureReasons = R"sql(
 ALTER TABLE compactions ADD COLUMN error_reason TEXT NOT NULL DEFAULT '';
 )sql";
 
+constexpr std::string_view kPassingAppends = R"sql(
+ALTER TABLE locks ADD COLUMN appends_pass INTEGER NOT NULL DEFAULT 0;
+)sql";
+
 constexpr MigrationStep kSteps[] = {
     {1, "first schema", kFirstSchema},
     {2, "store identity", kStoreIdentity},
@@ -368,6 +372,7 @@ constexpr MigrationStep kSteps[] = {
     {15, "the notification log", kNotificationLog},
     {16, "times of followed files", kFileTimes},
     {17, "reasons of failed compactions", kFailureReasons},
+    {18, "locks that appends pass", kPassingAppends},
 };
 
 }  // namespace

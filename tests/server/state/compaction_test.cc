@@ -294,6 +294,31 @@ TEST(Claims, LiveByTheirBeats) {
   EXPECT_THAT(server.PublishClaim(claim), IsOk());
 }
 
+TEST(Claims, GiveWayToAnExclusiveLock) {  // LCM-8
+  for (const bool is_alive : {true, false}) {
+    Server server;
+    server.MakeTable("a");
+    ASSERT_THAT(server.Enqueue("a"), IsOk());
+    const auto claim = *server.Claim();
+    const TxnId alter = server.Open();
+    const LockAnswer answer = *server.Lock(alter, {OnTable("a", LockKind::kExclusive)});
+    EXPECT_EQ(answer.state, LockState::kWaiting);
+    if (is_alive) {
+      EXPECT_THAT(server.Do([&](State& s, Now now, Unit& u) {
+        return s.compactions().BeatClaim({claim.row.id, claim.row.claim}, now, u);
+      }),
+                  HasMessage(HasSubstr("gave way")));
+    } else {
+      server.Pass(seconds(6));
+      server.Reap();
+    }
+    EXPECT_EQ(server.state().ExplainLock(answer.lock, server.now())->state, LockState::kAcquired);
+    EXPECT_THAT(server.PublishClaim(claim), HasReason(ErrorReason::kOperationNotAllowed));
+    ASSERT_THAT(server.Commit(alter), IsOk());
+    EXPECT_THAT(server.PublishClaim(*server.Claim()), IsOk());
+  }
+}
+
 TEST(Claims, SurviveARestartOfTheDaemon) {
   Server server;
   server.MakeTable("a");

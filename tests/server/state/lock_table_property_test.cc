@@ -51,6 +51,13 @@ class Model {
     return LocksConflict(a.kind, b.kind);
   }
 
+  // LCM-7
+  static bool Blocks(const LockTarget& other, bool was_granted_earlier, const LockTarget& wanted) {
+    if (!Conflict(wanted, other)) return false;
+    if (!wanted.appends_pass || !other.appends_pass || wanted.kind == other.kind) return true;
+    return wanted.kind == LockKind::kExclWrite && was_granted_earlier;
+  }
+
   static bool SameTxn(const LockRequest& a, const LockRequest& b) {
     return a.owner.is_txn() && a.owner == b.owner;
   }
@@ -61,6 +68,7 @@ class Model {
       if (!other.granted || other.request.owner != owner) continue;
       for (const LockTarget& own : other.request.targets) {
         if (own.kind < asked.kind || !ResourceCovers(own.resource, asked.resource)) continue;
+        if (own.kind == asked.kind && own.appends_pass && !asked.appends_pass) continue;
         if (own.kind == LockKind::kSharedRead && own.resource.table.empty() &&
             !asked.resource.table.empty()) {
           continue;
@@ -98,9 +106,10 @@ class Model {
       for (const auto& [id, other] : requests) {
         if (id == request.id || SameTxn(request, other.request)) continue;
         const auto& targets = other.request.targets;
+        const bool was_granted_earlier = id < request.id && other.granted;
         const bool conflict =
             std::any_of(targets.begin(), targets.end(), [&](const LockTarget& held) {
-              return Conflict(wanted, held);
+              return Blocks(held, was_granted_earlier, wanted);
             });
         if (!conflict) continue;
         const bool passes = other.request.readers_pass && OnlyReads(request);
@@ -191,6 +200,9 @@ class Walk {
       if (depth > 0) target.resource.table = Below(2) == 0 ? "t" : "u";
       if (depth > 4) target.resource.partition = Below(2) == 0 ? "p" : "q";
       target.kind = static_cast<LockKind>(Below(4));
+      const bool writes =
+          target.kind == LockKind::kSharedWrite || target.kind == LockKind::kExclWrite;
+      target.appends_pass = writes && Below(2) == 0;
       targets.push_back(target);
     }
     return targets;
@@ -199,7 +211,7 @@ class Walk {
   void Ask() {
     LockRequest request{LockId(++last_), AnyOwner(), AnyTargets(), bypass_ && Below(2) == 0};
     if (bypass_ && Below(2) == 0) {
-      for (LockTarget& target : request.targets) target.kind = LockKind::kSharedRead;
+      for (LockTarget& target : request.targets) target = {target.resource};
     }
     const bool wait = Below(5) != 0;
     const LockAdded added = table_.Add(request, wait ? IfBlocked::kWait : IfBlocked::kRefuse);
@@ -253,12 +265,12 @@ class Walk {
     granted_.insert(granted_.end(), granted.begin(), granted.end());
   }
 
-  // Who was granted something past a waiting one may now wait for itself.
+  // Who was granted something past a waiting one, or an append, may now wait for itself.
   void ResolveAfterGrants() {
     while (!granted_.empty()) {
       const auto found = model_.requests.find(granted_.back());
       granted_.pop_back();
-      if (!bypass_ || found == model_.requests.end()) continue;
+      if (found == model_.requests.end()) continue;
       const LockOwner owner = found->second.request.owner;
       for (const LockId waiting : table_.WaitingOf(owner)) ResolveDeadlocks(waiting);
     }
@@ -340,6 +352,7 @@ class Walk {
         if (row.txn.is_none()) row.session = one.request.owner.value();
         row.resource = target.resource;
         row.kind = target.kind;
+        row.appends_pass = target.appends_pass;
         row.state = one.granted ? LockState::kAcquired : LockState::kWaiting;
         rows.push_back(row);
       }
