@@ -14,6 +14,7 @@
 #include "skep/session.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/partition_value.h"
@@ -116,8 +117,20 @@ absl::StatusOr<std::vector<std::string>> EmptyPartitions(Session& session,
                                                          bool dry_run) {
   // The lock comes first, so that the snapshot has the partitions of the writers it waited for.
   BeginOptions begin{.lock_options = lock};
-  if (!dry_run) begin.locks = {{name.database, name.table, "", LockMode::kExclWrite}};
-  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin(begin));
+  const auto begin_with = [&](const std::vector<std::string>& partitions) {
+    begin.locks = Transformed(partitions, [&](const std::string& partition) {
+      return LockTarget{name.database, name.table, partition, LockMode::kExclWrite};
+    });
+    return session.Begin(begin);
+  };
+  auto begun = dry_run ? session.Begin(begin)
+                       : begin_with(names.empty() ? std::vector<std::string>(1) : names);
+  // The server locks no part of a partition's name, and not too many.
+  if (ReasonOf(begun.status()) == ErrorReason::kInvalidRequest && !dry_run)
+    begun = begin_with({""});
+  SKEP_ASSIGN_OR_RETURN(const auto txn, std::move(begun));
+  if (!dry_run && !begin.locks.front().partition.empty())
+    txn->core()->LockByPartition(name, TransactionCore::PartitionLocks::kForChanges);
   SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
   const bool drops = how == Emptying::kDrop;
   if (drops) SKEP_RETURN_IF_ERROR(CheckHasPartitions(table));

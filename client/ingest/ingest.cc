@@ -11,6 +11,7 @@
 #include "client/ingest/input_files.h"
 #include "client/ingest/path_columns.h"
 #include "client/ingest/write_queue.h"
+#include "client/session/definitions.h"
 #include "client/session/session_clock.h"
 #include "skep/stream_writer.h"
 #include "storage/base/counted.h"
@@ -108,8 +109,9 @@ class Ingester {
 
   absl::Status CreateTableIfPending() {
     if (!pending_table_) return absl::OkStatus();
-    SKEP_RETURN_IF_ERROR(session_.CreateTable(*pending_table_).status());
-    options_.on_create(*std::exchange(pending_table_, std::nullopt));
+    const client::TableSpec spec = *std::exchange(pending_table_, std::nullopt);
+    SKEP_ASSIGN_OR_RETURN(const bool created, client::CreateUnlessSame(session_, spec));
+    if (created) options_.on_create(spec);
     return absl::OkStatus();
   }
 

@@ -7,8 +7,10 @@
 #include <arrow/api.h>
 
 #include "client/session/lease.h"
+#include "client/session/session_impl.h"
 #include "client/session/transaction_core.h"
 #include "client/table/merge_rows.h"
+#include "client/table/row_locks.h"
 #include "skep/stream_writer.h"
 #include "skep/table_writer.h"
 #include "storage/base/status_macros.h"
@@ -128,12 +130,17 @@ class OverwriteSink final : public RowSink {
   std::unique_ptr<client::TableWriter> writer_;  // removes its files before the transaction aborts
 };
 
-// Holds a transaction's rows until its commit, so the table is locked only while they are merged.
+// Holds a transaction's rows until its commit, so it has its locks only while they are merged.
 class MergeSink final : public RowSink {
  public:
-  MergeSink(client::Session& session, const IngestOptions& options, std::string position)
+  MergeSink(client::Session& session,
+            const IngestOptions& options,
+            const Target& target,
+            std::string position)
       : session_(session),
         options_(options),
+        partition_columns_(target.columns.begin() + static_cast<int64_t>(target.data_columns),
+                           target.columns.end()),
         position_(std::move(position)),
         rows_(scratch_, options.merge->memory / 8) {}
 
@@ -169,8 +176,7 @@ class MergeSink final : public RowSink {
   std::string warning() const override { return warning_; }
 
  private:
-  absl::StatusOr<client::MergeResult> Merge(client::Transaction& txn,
-                                            const client::MergeOptions& options) {
+  client::MergeSource Source() {
     const auto read = [this](const table::BatchSink& sink) {
       return rows_.ForEach([&](const format::BatchPtr& numbered) {
         const auto rows = format::FromArrow(numbered->RemoveColumn(0));
@@ -180,7 +186,7 @@ class MergeSink final : public RowSink {
     const auto warn = [this](const absl::Status& repeated) {
       warning_ = MessageOf(WithPlaces(repeated));
     };
-    return client::MergeRows(txn, options_.table, {rows_.rows(), read, warn}, options);
+    return {rows_.rows(), read, warn};
   }
 
   absl::StatusOr<client::MergeResult> Count() {
@@ -188,7 +194,7 @@ class MergeSink final : public RowSink {
     options.dry_run = true;
     SKEP_ASSIGN_OR_RETURN(const auto txn,
                           session_.Begin({.mode = client::TransactionMode::kReadOnly}));
-    auto result = Merge(*txn, options);
+    auto result = client::MergeRows(*txn, options_.table, Source(), options);
     if (options_.create && ReasonOf(result.status()) == ErrorReason::kNoSuchTable) {
       result = client::MergeResult{.inserted = options.insert_unmatched ? rows_.rows() : 0};
     }
@@ -199,11 +205,17 @@ class MergeSink final : public RowSink {
 
   absl::StatusOr<client::MergeResult> MergeAndCommit(const std::string& position) {
     const TableName& table = options_.table;
+    client::MergeSource source = Source();
+    source.locks =
+        client::PartitionLocksOfMerge(table, partition_columns_, source, *options_.merge);
+    const bool by_partition = !source.locks.empty();
+    if (!by_partition) source.locks = {client::RowChangeLock(table)};
     SKEP_ASSIGN_OR_RETURN(
         const auto txn,
-        session_.Begin({.agent = kIngestAgent,
-                        .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}},
-                        .lock_options = options_.merge->lock}));
+        session_.Begin(
+            {.agent = kIngestAgent, .locks = source.locks, .lock_options = options_.merge->lock}));
+    if (by_partition)
+      txn->core()->LockByPartition(table, client::TransactionCore::PartitionLocks::kForChanges);
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo info, txn->core()->GetTable(table));
     if (!table_id_.is_none() && table_id_ != info.id) {
       return MakeError(ErrorReason::kWriteConflict,
@@ -211,7 +223,7 @@ class MergeSink final : public RowSink {
                        {{"table", table.ToString()}});
     }
     table_id_ = info.id;
-    auto result = Merge(*txn, *options_.merge);
+    auto result = client::MergeRows(*txn, table, source, *options_.merge);
     if (!result.ok()) return WithPlaces(result.status());
     if (!options_.source.empty()) {
       SKEP_RETURN_IF_ERROR(txn->CompareAndSetCommitProperty(
@@ -243,6 +255,7 @@ class MergeSink final : public RowSink {
 
   client::Session& session_;
   const IngestOptions& options_;
+  const std::vector<Column> partition_columns_;
   std::string position_;
   std::string warning_;
   TableId table_id_;  // that an unfinished merge of `rows_` began on
@@ -268,11 +281,15 @@ absl::StatusOr<std::unique_ptr<RowSink>> OpenRowSink(client::Session& session,
                                                      const IngestOptions& options,
                                                      const Target& target,
                                                      const std::string& stored_position) {
-  if (options.merge) return std::make_unique<MergeSink>(session, options, stored_position);
+  if (options.merge) return std::make_unique<MergeSink>(session, options, target, stored_position);
   if (options.dry_run) return std::make_unique<DryRunSink>();
   if (options.overwrite) return std::make_unique<OverwriteSink>(session, options, target);
-  client::StreamOptions stream{
-      .batch_size = options.batch_size, .source = options.source, .agent = kIngestAgent};
+  client::StreamOptions stream{.batch_size = options.batch_size,
+                               .source = options.source,
+                               .agent = kIngestAgent,
+                               .lock = options.append_lock};
+  if (!stream.lock && !options.is_stream()) stream.lock = {session.impl().options().lock_deadline};
+  if (!options.partition.empty() || !options.is_stream()) stream.partition = options.partition;
   if (!options.source.empty()) stream.lease = kResumableLease;
   SKEP_ASSIGN_OR_RETURN(auto writer, client::StreamWriter::Open(session, options.table, stream));
   if (writer->position() != stored_position) {

@@ -10,6 +10,7 @@
 #include "client/ingest/input_errors.h"
 #include "client/kafka/message_decoder.h"
 #include "client/kafka/topic_reader.h"
+#include "client/session/definitions.h"
 #include "client/session/session_clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -115,7 +116,9 @@ absl::StatusOr<client::TableDescription> TopicTable::Create() {
   if (options_.dry_run) {
     planned_table_ = table;
   } else {
-    SKEP_ASSIGN_OR_RETURN(table, session_.CreateTable(spec));
+    SKEP_ASSIGN_OR_RETURN(const bool created, client::CreateUnlessSame(session_, spec));
+    SKEP_ASSIGN_OR_RETURN(table, session_.GetTable(spec.name));
+    if (!created) return table;
   }
   options_.on_create(spec);
   return table;

@@ -10,6 +10,7 @@
 
 #include "client/kafka/keyed_changes.h"
 #include "client/session/definitions.h"
+#include "client/table/row_locks.h"
 #include "client/table/snapshot_scan.h"
 #include "skep/merge.h"
 #include "storage/base/status_macros.h"
@@ -84,12 +85,19 @@ TopicTransaction::TopicTransaction(client::Session& session,
 absl::Status TopicTransaction::Begin() {
   if (transaction_ != nullptr) return absl::OkStatus();
   client::BeginOptions begin{.agent = kAgent, .lease = kLease};
+  // After a conflict with an overwrite, the messages are read again.
+  const bool by_partition = merged_.empty() && table_.columns.size() > table_.data_columns;
   if (!merged_.empty()) {
-    begin.locks = {
-        {options_.table.database, options_.table.table, "", client::LockMode::kExclWrite}};
+    begin.locks = {client::RowChangeLock(options_.table)};
     begin.lock_options = options_.merge->lock;
+  } else if (by_partition) {
+    begin.locks = {{options_.table.database, options_.table.table}};  // keeps the definition
   }
   SKEP_ASSIGN_OR_RETURN(transaction_, session_.Begin(begin));
+  if (by_partition) {
+    transaction_->core()->LockByPartition(options_.table,
+                                          client::TransactionCore::PartitionLocks::kForAppends);
+  }
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "client/ingest/input_errors.h"
+#include "client/table/row_locks.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_status.h"
@@ -154,8 +155,7 @@ absl::Status UnchangedValues::ReadTable(client::Transaction& transaction,
   read.key_filters = key_filters_;
   auto wanted = Wanted(kept, &read.columns);
   if (wanted.empty()) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(
-      transaction.Lock({{table.database, table.table, "", client::LockMode::kExclWrite}}).status());
+  SKEP_RETURN_IF_ERROR(transaction.Lock({client::RowChangeLock(table)}).status());
   fs::UriFileSystem files;
   SKEP_ASSIGN_OR_RETURN(const auto scan,
                         client::SnapshotScan::Open(transaction.core(), files, table, read));

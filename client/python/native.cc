@@ -26,6 +26,7 @@
 #include "client/python/shared_write.h"
 #include "client/python/sql.h"
 #include "client/session/pending_compaction.h"
+#include "client/table/row_locks.h"
 #include "skep/errors.h"
 #include "skep/merge.h"
 #include "skep/session.h"
@@ -250,9 +251,17 @@ Transaction Begin(const Session& session, bool read_only, bool serializable) {
 void Lock(const Transaction& txn,
           const std::string& table,
           client::LockMode mode,
+          bool appends_pass,
           int64_t wait_ms) {
   const TableName name = NameOf(table);
-  Check(txn->Lock({{name.database, name.table, "", mode}}, {.wait = milliseconds(wait_ms)}));
+  Check(txn->Lock({{name.database, name.table, "", mode, appends_pass}},
+                  {.wait = milliseconds(wait_ms)}));
+}
+
+void CheckMissedRows(const Transaction& txn,
+                     const std::string& table,
+                     const client::ReadOptions& options) {
+  Check(client::CheckMissedRows(txn->core(), NameOf(table), options.where));
 }
 
 std::vector<client::ColumnSpec> SpecsOf(const Columns& columns) {
@@ -405,6 +414,7 @@ void DefineTransaction(nb::module_& module) {
       .def("commit", commit, Unlocked())
       .def("abort", abort, Unlocked())
       .def("lock", Lock, Unlocked())
+      .def("check_missed_rows", CheckMissedRows, Unlocked())
       .def("read", OpenReader, nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("splits", PlanSplits)
       .def("write", OpenWriter, Unlocked())

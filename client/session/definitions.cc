@@ -1,5 +1,7 @@
 #include "client/session/definitions.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "client/session/session_impl.h"
@@ -7,7 +9,9 @@
 #include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/base/transformed.h"
+#include "storage/model/errors.h"
 
 namespace skep::client {
 
@@ -16,6 +20,27 @@ absl::Status CreateTableAtCommit(Session& session, const TableSpec& spec, TxnId 
   request.set_txn_id(txn.value());
   request.set_at_commit(true);
   return session.impl().Call(std::move(request)).status();
+}
+
+absl::StatusOr<bool> CreateUnlessSame(Session& session, const TableSpec& spec) {
+  constexpr std::chrono::milliseconds kPause{50};
+  const MonoTime until = session.impl().CallDeadline();
+  while (true) {
+    const absl::Status status = session.CreateTable(spec).status();
+    if (status.ok()) return true;
+    if (ReasonOf(status) != ErrorReason::kAlreadyExists) return status;
+    if (const auto other = session.GetTable(spec.name); other.ok()) {
+      const auto is_same = [](const ColumnSpec& a, const ColumnSpec& b) {
+        return AsciiEqualsIgnoreCase(a.name, b.name) && a.type == b.type;
+      };
+      const bool fits =
+          std::ranges::equal(other->columns, spec.columns, is_same) &&
+          std::ranges::equal(other->partition_columns, spec.partition_columns, is_same);
+      return fits ? absl::StatusOr<bool>(false) : status;
+    }
+    if (session.impl().clock().MonoNow() >= until) return status;
+    session.impl().Sleep(kPause);
+  }
 }
 
 absl::Status ChangeDatabase(Session& session,

@@ -17,6 +17,9 @@ namespace skep::client {
 // A managed table that only `txn` sees until it commits, and that an abort removes.
 absl::Status CreateTableAtCommit(Session& session, const TableSpec& spec, TxnId txn);
 
+// Returns false if somebody else has just created the table, with the same columns.
+absl::StatusOr<bool> CreateUnlessSame(Session& session, const TableSpec& spec);
+
 // Adds the properties, and sets the owner unless that is empty.
 absl::Status ChangeDatabase(Session& session,
                             const std::string& name,

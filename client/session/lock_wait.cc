@@ -47,12 +47,14 @@ class LockWait {
   LockWait(Caller& caller,
            v1::AcquireLocksRequest request,
            milliseconds wait,
-           milliseconds call_deadline)
+           milliseconds call_deadline,
+           std::stop_token stop)
       : caller_(caller),
         request_(std::move(request)),
         wait_(wait),
         call_deadline_(call_deadline),
-        until_(caller.clock().MonoNow() + wait) {}
+        until_(caller.clock().MonoNow() + wait),
+        stop_(std::move(stop)) {}
 
   absl::StatusOr<LockGrant> Run() {
     absl::StatusOr<LockGrant> grant = Acquire();
@@ -69,7 +71,7 @@ class LockWait {
     while (true) {
       SetRequestId();
       queued_ = true;  // as far as we know, until an answer says otherwise
-      absl::StatusOr<v1::AcquireLocksResponse> answer = caller_.Call(request_, deadline);
+      absl::StatusOr<v1::AcquireLocksResponse> answer = caller_.Call(request_, deadline, stop_);
       if (answer.ok()) {
         id_ = LockId(answer->lock_id());
         Remember(*answer);
@@ -92,14 +94,14 @@ class LockWait {
       v1::CheckLockRequest check;
       check.set_lock_id(id_.value());
       absl::StatusOr<v1::CheckLockResponse> answer =
-          caller_.Call(std::move(check), std::max(until_, Now() + kGiveUpDeadline));
+          caller_.Call(std::move(check), std::max(until_, Now() + kGiveUpDeadline), stop_);
       if (answer.ok()) {
         Remember(*answer);
         if (answer->state() == v1::LOCK_STATE_WAITING) continue;
         return Decided(answer->state(), answer->snapshot_stale());
       }
       if (IsLost(answer.status())) continue;
-      queued_ = ReasonOf(answer.status()) == ErrorReason::kUnspecified;
+      queued_ = ReasonOf(answer.status()) == ErrorReason::kUnspecified && !stop_.stop_requested();
       return answer.status();
     }
     return TimedOut();
@@ -183,6 +185,7 @@ class LockWait {
   const milliseconds wait_;
   const milliseconds call_deadline_;
   const MonoTime until_;
+  const std::stop_token stop_;
   bool queued_ = false;  // something of this request may stand in the server's queue
   LockId id_;
   std::string reason_;
@@ -236,14 +239,16 @@ void AddComponents(const std::vector<LockTarget>& targets,
     component->mutable_resource()->set_table(target.table);
     component->mutable_resource()->set_partition(target.partition);
     component->set_kind(ToWire(target.mode));
+    component->set_appends_pass(target.appends_pass);
   }
 }
 
 absl::StatusOr<LockGrant> AcquireAndWait(Caller& caller,
                                          v1::AcquireLocksRequest request,
                                          milliseconds wait,
-                                         milliseconds call_deadline) {
-  return LockWait(caller, std::move(request), wait, call_deadline).Run();
+                                         milliseconds call_deadline,
+                                         std::stop_token stop) {
+  return LockWait(caller, std::move(request), wait, call_deadline, std::move(stop)).Run();
 }
 
 }  // namespace skep::client

@@ -24,7 +24,8 @@ namespace skep::client {
 absl::StatusOr<LockGrant> AcquireAndWait(Caller& caller,
                                          v1::AcquireLocksRequest request,
                                          std::chrono::milliseconds wait,
-                                         std::chrono::milliseconds call_deadline);
+                                         std::chrono::milliseconds call_deadline,
+                                         std::stop_token stop = {});
 
 // "SHARED_WRITE on sales.orders held by transaction 17 of ann@host1 (nightly etl) and 2 more"; ""
 // for none.

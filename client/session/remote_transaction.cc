@@ -202,7 +202,10 @@ absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
     End(Phase::kCommitted, absl::OkStatus());
     return absl::OkStatus();
   }
-  status = Learn(Annotate(status, "cannot commit transaction " + id().ToString()));
+  std::string what = "cannot commit transaction " + id().ToString();
+  if (has_missed_rows_ && ReasonOf(status) == ErrorReason::kWriteConflict)
+    what += ", because one of its statements has missed newer rows that meet its condition or key";
+  status = Learn(Annotate(status, what));
   absl::MutexLock lock(&mutex_);
   if (phase_ == Phase::kCommitting) phase_ = IsAmbiguous(status) ? Phase::kUnknown : Phase::kOpen;
   return status;
@@ -330,12 +333,23 @@ absl::StatusOr<LockGrant> RemoteTransaction::Lock(const std::vector<LockTarget>&
   SKEP_RETURN_IF_ERROR(CheckOpen());
   v1::AcquireLocksRequest request;
   request.set_txn_id(id().value());
-  AddComponents(targets, request.mutable_components());
-  // The server answers the waiting call when its transaction is aborted.
-  const std::stop_callback on_stop(options.stop, [this] { Abort(kAbandonDeadline).IgnoreError(); });
-  absl::StatusOr<LockGrant> grant = Acquire(request, options.wait);
+  std::vector<LockTarget> asked = targets;
+  // An append that passed could not count as coming later for those who read in between.
+  for (LockTarget& target : asked)
+    target.appends_pass &= !notes_reads_ || target.mode == LockMode::kSharedWrite;
+  AddComponents(asked, request.mutable_components());
+  absl::StatusOr<LockGrant> grant = Acquire(request, options.wait, options.stop);
+  if (options.stop.stop_requested()) {
+    Abort(kAbandonDeadline).IgnoreError();
+    return AbortedBy(id(), AbortCause::kUser);
+  }
   if (!grant.ok()) return Learn(grant.status());
-  if (!grant->snapshot_stale && !HasUsedSnapshot()) NoteLockedBeforeUse(targets);
+  const bool is_current = !grant->snapshot_stale && !HasUsedSnapshot();
+  if (is_current) NoteLockedBeforeUse(asked);
+  absl::MutexLock lock(&mutex_);
+  was_current_ = is_current && std::ranges::all_of(asked, [](const LockTarget& target) {
+                   return target.mode >= LockMode::kExclWrite;
+                 });
   return grant;
 }
 
@@ -347,35 +361,40 @@ bool RemoteTransaction::HasUsedSnapshot() const {
 void RemoteTransaction::NoteLockedBeforeUse(const std::vector<LockTarget>& targets) {
   absl::MutexLock lock(&mutex_);
   for (const LockTarget& target : targets) {
-    if (target.mode >= LockMode::kExclWrite && target.partition.empty())
+    if (target.mode >= LockMode::kExclWrite && !target.appends_pass && target.partition.empty())
       locked_before_use_.insert({target.database, target.table});
   }
 }
 
 absl::StatusOr<LockGrant> RemoteTransaction::Acquire(const v1::AcquireLocksRequest& request,
-                                                     milliseconds wait) {
+                                                     milliseconds wait,
+                                                     const std::stop_token& stop) {
   // A transaction that has used its snapshot and need not wait goes on under snapshot isolation.
   // A grant does not tell whether it was waited for, so the first request does not wait.
   if (HasUsedSnapshot()) {
     const MonoTime until = session_->clock().MonoNow() + wait;
     absl::StatusOr<LockGrant> at_once =
-        AcquireAndWait(session_->caller(), request, milliseconds(0), call_deadline());
+        AcquireAndWait(session_->caller(), request, milliseconds(0), call_deadline(), stop);
     const bool may_come =
         absl::IsDeadlineExceeded(at_once.status()) || absl::IsUnavailable(at_once.status());
     if (!may_come || session_->clock().MonoNow() >= until) return at_once;
   }
   SKEP_ASSIGN_OR_RETURN(LockGrant grant,
-                        AcquireAndWait(session_->caller(), request, wait, call_deadline()));
+                        AcquireAndWait(session_->caller(), request, wait, call_deadline(), stop));
   if (grant.snapshot_stale && !HasUsedSnapshot()) {
     const absl::Status fresh = RefreshSnapshot();
     if (!fresh.ok() && ReasonOf(fresh) != ErrorReason::kOperationNotAllowed) return fresh;
     grant.snapshot_stale = !fresh.ok();
   }
   if (!grant.snapshot_stale || mode_ == TransactionMode::kReadOnly) return grant;
+  const bool changes_rows = std::ranges::any_of(request.components(), [](const auto& one) {
+    return one.appends_pass() && one.kind() == v1::LOCK_KIND_EXCL_WRITE;
+  });
   absl::MutexLock lock(&mutex_);
   for (const v1::LockComponent& component : request.components()) {
     const v1::LockResource& resource = component.resource();
-    checked_tables_.insert({AsciiLower(resource.database()), AsciiLower(resource.table())});
+    (changes_rows ? awaited_tables_ : checked_tables_)
+        .insert({AsciiLower(resource.database()), AsciiLower(resource.table())});
   }
   return grant;
 }

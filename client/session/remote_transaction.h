@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,7 +35,7 @@ class RemoteTransaction final : public TransactionCore {
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Begin(
       std::shared_ptr<SessionImpl> session, const BeginOptions& options);
   // Opens `count` that insert into `table` under consecutive write ids. They take no locks: the
-  // caller must hold one on the table for as long as they are open.
+  // caller must hold one on what they write for as long as they are open.
   using Batch = std::vector<std::shared_ptr<RemoteTransaction>>;
   static absl::StatusOr<Batch> BeginBatch(const std::shared_ptr<SessionImpl>& session,
                                           const BeginOptions& options,
@@ -65,6 +66,8 @@ class RemoteTransaction final : public TransactionCore {
                                  const std::string& value,
                                  const std::optional<std::string>& expected);
   void AlterAtCommit(const TableAlteration& alteration);
+  // From now on, the caller sees to the locks for inserts into the table.
+  void AssumeInsertLocks(const TableName& name);
   // The handle is going: aborts what is open.
   void Abandon();
 
@@ -97,10 +100,11 @@ class RemoteTransaction final : public TransactionCore {
                     const std::string& partition,
                     const std::string& suspect) override;
   void RequireCurrentRows(const TableName& name) override;
+  absl::Status CheckMissedWrites(const TableName& name, Check when, const Digest& digest) override;
   absl::Status NoteRead(const TableInfo& table,
                         const std::vector<std::string>& partitions) override;
   absl::StatusOr<std::string> GetUser() override;
-  void LockByPartition(const TableName& name, bool on) override;
+  void LockByPartition(const TableName& name, PartitionLocks how) override;
   absl::StatusOr<WriteStatement> BeginWrite(const TableName& name, WriteOp op) override;
   absl::Status CheckFirstWrite(const WriteStatement& statement,
                                const std::vector<std::string>& partitions,
@@ -119,6 +123,8 @@ class RemoteTransaction final : public TransactionCore {
                     CommitSeq snapshot);
 
   absl::StatusOr<std::vector<std::string>> ListPartitionsAsOf(const TableName& name, TxnId txn);
+  // Makes this read-only transaction see what `writer` has written to the table.
+  absl::Status SeeWritesOf(RemoteTransaction& writer, const TableName& name);
 
   // ---- begin (transaction_begin.cc) ----
   static absl::StatusOr<std::shared_ptr<RemoteTransaction>> Open(
@@ -164,7 +170,8 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status SettleCommit(absl::Status lost);
   // If the grant calls the snapshot stale, takes a fresh one or has the commit check later reads.
   absl::StatusOr<LockGrant> Acquire(const v1::AcquireLocksRequest& request,
-                                    std::chrono::milliseconds wait);
+                                    std::chrono::milliseconds wait,
+                                    const std::stop_token& stop = {});
   bool HasUsedSnapshot() const;
   void NoteLockedBeforeUse(const std::vector<LockTarget>& targets);
   absl::StatusOr<CommitSeq> SnapshotInPlaceOf(CommitSeq known);
@@ -181,7 +188,8 @@ class RemoteTransaction final : public TransactionCore {
   bool server_checks_reads_ = false;
   bool notes_reads_ = false;
 
-  absl::Mutex checking_;  // held during I/O; taken before mutex_
+  std::atomic<bool> has_missed_rows_ = false;  // by CheckMissedWrites
+  absl::Mutex checking_;                       // held during I/O; taken before mutex_
   std::set<std::pair<TableId, std::string>> checked_partitions_ ABSL_GUARDED_BY(checking_);
 
   mutable absl::Mutex mutex_;
@@ -200,9 +208,14 @@ class RemoteTransaction final : public TransactionCore {
   std::map<TableName, WriteId> write_ids_ ABSL_GUARDED_BY(mutex_);
   std::set<TableName> named_ ABSL_GUARDED_BY(mutex_);  // tables whose list was asked for
   std::set<std::pair<TableName, WriteOp>> write_locks_ ABSL_GUARDED_BY(mutex_);
-  std::set<TableName> locked_by_partition_ ABSL_GUARDED_BY(mutex_);
+  std::map<TableName, PartitionLocks> partition_locks_ ABSL_GUARDED_BY(mutex_);
   // Tables that no other writer could lock between the snapshot and now.
   std::set<TableName> locked_before_use_ ABSL_GUARDED_BY(mutex_);
+  // When the last request was granted, the unused snapshot had all writes to what it locked.
+  bool was_current_ ABSL_GUARDED_BY(mutex_) = false;
+  // Tables with a write that a change of rows has waited for, and that the snapshot misses.
+  std::set<TableName> awaited_tables_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::string> foreign_partitions_ ABSL_GUARDED_BY(mutex_);  // from SeeWritesOf
   // Their reads go to `reads_` at any isolation level. An empty table stands for the database.
   std::set<TableName> checked_tables_ ABSL_GUARDED_BY(mutex_);
   std::map<TableId, std::set<std::string>> reads_ ABSL_GUARDED_BY(mutex_);  // empty: all partitions

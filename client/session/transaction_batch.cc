@@ -1,20 +1,29 @@
 #include "client/session/transaction_batch.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
 #include "client/session/check_text.h"
 #include "client/session/remote_transaction.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
 
 namespace skep::client {
 namespace {
 
-absl::StatusOr<std::shared_ptr<RemoteTransaction>> BeginWithWriteLock(
-    const std::shared_ptr<SessionImpl>& session, const TableName& table, BeginOptions options) {
+template <class Names>
+std::vector<LockTarget> AppendLocks(const TableName& table, const Names& partitions) {
+  std::vector<LockTarget> locks;
+  locks.reserve(partitions.size());
+  for (const std::string& partition : partitions)
+    locks.push_back({table.database, table.table, partition, LockMode::kSharedWrite, true});
+  return locks;
+}
+
+absl::StatusOr<std::shared_ptr<RemoteTransaction>> BeginWithLocks(
+    const std::shared_ptr<SessionImpl>& session, const BeginOptions& options) {
   SKEP_RETURN_IF_ERROR(CheckText("agent", options.agent));
-  options.locks = {{table.database, table.table, "", LockMode::kSharedWrite}};
-  options.lock_options.wait = session->options().lock_deadline;
   // A lock request stops retrying when its wait is over, which may be before the call deadline.
   const MonoTime last_retry = session->CallDeadline() - std::chrono::seconds(1);
   while (true) {
@@ -31,10 +40,20 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> BeginWithWriteLock(
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
-    Session& session, const TableName& table, int32_t size, const BeginOptions& options) {
-  std::unique_ptr<TransactionBatch> batch(new TransactionBatch);
-  SKEP_ASSIGN_OR_RETURN(batch->lock_holder_, BeginWithWriteLock(session.impl_, table, options));
+    Session& session,
+    const TableName& table,
+    const std::set<std::string>& partitions,
+    int32_t size,
+    const BeginOptions& options) {
+  std::unique_ptr<TransactionBatch> batch(new TransactionBatch(session.impl_, table));
+  const bool locks_table = partitions.contains("");
+  batch->locked_ = locks_table ? std::set<std::string>{""} : partitions;
+  BeginOptions locking = options;
+  locking.locks = AppendLocks(table, batch->locked_);
+  if (!locks_table) locking.locks.push_back({table.database, table.table});  // keeps the definition
+  SKEP_ASSIGN_OR_RETURN(batch->lock_holder_, BeginWithLocks(session.impl_, locking));
   if (size == 1 && batch->lock_holder_->fused()) {
+    if (!locks_table) batch->lock_holder_->AssumeInsertLocks(table);
     batch->txns_ = {std::exchange(batch->lock_holder_, nullptr)};
     return batch;
   }
@@ -46,6 +65,41 @@ absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
 
 std::shared_ptr<TransactionCore> TransactionBatch::Peek(size_t skipped) const {
   return txns_[used_ + skipped];
+}
+
+absl::StatusOr<bool> TransactionBatch::TryLock(const std::vector<std::string>& partitions) {
+  std::vector<std::string> added = partitions;
+  std::erase_if(added, [&](const std::string& name) { return locked_.contains(name); });
+  if (added.empty() || locked_.contains("")) return true;
+  RemoteTransaction& holder = lock_holder_ != nullptr ? *lock_holder_ : *txns_.front();
+  const absl::Status locked = holder.Lock(AppendLocks(table_, added), {.wait = {}}).status();
+  // The snapshot of a holder that has waited for ALTER TABLE is too old for the table.
+  if (absl::IsDeadlineExceeded(locked) || ReasonOf(locked) == ErrorReason::kSnapshotTooOld)
+    return false;
+  SKEP_RETURN_IF_ERROR(locked);
+  locked_.insert(added.begin(), added.end());
+  return true;
+}
+
+bool TransactionBatch::IsAwaited() {
+  constexpr std::chrono::milliseconds kInterval{100};
+  const MonoTime now = session_->clock().MonoNow();
+  if (lock_holder_ == nullptr || now < next_question_) return false;
+  next_question_ = now + kInterval;
+  v1::ListLocksRequest request;
+  request.mutable_resource()->set_database(table_.database);
+  request.mutable_resource()->set_table(table_.table);
+  request.set_waiting_only(true);
+  const auto waiting = session_->caller().Call(std::move(request), now + kInterval * 10);
+  if (!waiting.ok() || waiting->locks().empty()) return false;
+  v1::ListLocksRequest of_holder;
+  of_holder.set_txn_id(lock_holder_->id().value());
+  const auto held = session_->List(std::move(of_holder));
+  return held.ok() && std::ranges::find_first_of(waiting->locks(),
+                                                 held->locks(),
+                                                 {},
+                                                 &v1::Lock::blocked_by_lock_id,
+                                                 &v1::Lock::lock_id) != waiting->locks().end();
 }
 
 void TransactionBatch::Close() {

@@ -2,28 +2,35 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "skep/session.h"
+#include "storage/base/clock.h"
 
 namespace skep::client {
 
-// Transactions that insert into one table, to be used one after another. Their snapshot is taken
-// after SHARED_WRITE on the table is granted, so they do not conflict with an overwrite or ALTER
-// TABLE that they waited for.
+// Transactions that append to one table, to be used one after another. Their snapshot is taken
+// after the first locks are granted, so they do not conflict with an overwrite or ALTER TABLE that
+// they waited for.
 //
 // If there are several, they have consecutive write ids (T-1), and a further transaction holds the
-// lock for all of them. An overwrite that came in between would conflict with the rest.
+// locks for all of them. An overwrite that came in between would conflict with the rest.
 // Thread-compatible.
 class TransactionBatch {
  public:
-  // Of `options`, the agent and the lease are used.
-  static absl::StatusOr<std::unique_ptr<TransactionBatch>> Open(Session& session,
-                                                                const TableName& table,
-                                                                int32_t size,
-                                                                const BeginOptions& options);
+  // Waits for the locks of `partitions`, where "" is the whole table. Of `options`, the agent, the
+  // lease and the lock options are used.
+  static absl::StatusOr<std::unique_ptr<TransactionBatch>> Open(
+      Session& session,
+      const TableName& table,
+      const std::set<std::string>& partitions,
+      int32_t size,
+      const BeginOptions& options);
   // Aborts what Close has not ended, without waiting long for the server.
   ~TransactionBatch();
   TransactionBatch(const TransactionBatch&) = delete;
@@ -37,13 +44,23 @@ class TransactionBatch {
   std::shared_ptr<TransactionCore> Peek(size_t skipped) const;
   // There must be an unused one.
   std::unique_ptr<Transaction> Next() { return std::make_unique<Transaction>(txns_[used_++]); }
-  // Aborts the unused transactions and releases the lock. It waits for a server that restarts,
+  // Locks further partitions, unless that needs a wait, which could deadlock. A commit conflicts if
+  // one of them was overwritten before.
+  absl::StatusOr<bool> TryLock(const std::vector<std::string>& partitions);
+  // Whether another writer waits for the batch. Asks the server up to ten times a second.
+  bool IsAwaited();
+  // Aborts the unused transactions and releases the locks. It waits for a server that restarts,
   // because both would otherwise stay until their lease ends.
   void Close();
 
  private:
-  TransactionBatch() = default;
+  TransactionBatch(std::shared_ptr<SessionImpl> session, TableName table)
+      : session_(std::move(session)), table_(std::move(table)) {}
 
+  const std::shared_ptr<SessionImpl> session_;
+  const TableName table_;
+  std::set<std::string> locked_;
+  MonoTime next_question_;
   std::shared_ptr<RemoteTransaction> lock_holder_;  // null if the only transaction has the lock
   WriteId first_write_id_;
   std::vector<std::shared_ptr<RemoteTransaction>> txns_;

@@ -20,6 +20,12 @@ using std::chrono::milliseconds;
 // A stream says WAITING so long before the deadline.
 constexpr milliseconds kMargin{300};
 
+// A fused begin that waits has no transaction yet that a stop request could abort. Nor could it
+// tell a lock that takes days from a server that is gone.
+bool MustWaitInSteps(const LockOptions& options) {
+  return options.stop.stop_possible() || options.wait > std::chrono::days(1);
+}
+
 v1::OpenTransactionsRequest OpenRequest(const SessionOptions& session,
                                         const BeginOptions& options) {
   v1::OpenTransactionsRequest request;
@@ -53,6 +59,13 @@ v1::BeginTransactionRequest FusedRequest(const v1::OpenTransactionsRequest& open
 
 absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
     std::shared_ptr<SessionImpl> session, const BeginOptions& options) {
+  // A wait in steps takes more calls, and is seldom needed.
+  if (MustWaitInSteps(options.lock_options) && session->stream() != nullptr) {
+    BeginOptions at_once = options;
+    at_once.lock_options = {.wait = {}};
+    auto begun = Begin(session, at_once);
+    if (!absl::IsDeadlineExceeded(begun.status())) return begun;
+  }
   v1::OpenTransactionsRequest open = OpenRequest(session->options(), options);
   const auto begin = [&]() -> absl::StatusOr<std::shared_ptr<RemoteTransaction>> {
     if (options.locks.empty() && options.reads.empty() && options.writes.empty()) {
@@ -60,9 +73,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
     }
     const MonoTime until = session->clock().MonoNow() + options.lock_options.wait;
     const MonoTime give_up = std::max(until, session->CallDeadline());
-    // A fused begin that waits has no transaction yet that a stop request could abort.
-    const bool may_fuse =
-        session->stream() != nullptr && !options.lock_options.stop.stop_possible();
+    const bool may_fuse = session->stream() != nullptr && !MustWaitInSteps(options.lock_options);
     while (may_fuse && session->stream()->streaming()) {
       const Uuid id = MakeUuid(session->caller().random());
       open.set_request_id(std::string(id.begin(), id.end()));
@@ -302,6 +313,12 @@ absl::Status RemoteTransaction::TakeInSteps(const BeginOptions& options, MonoTim
                            " is older than its locks; begin again",
                        {{"txnId", id().ToString()}});
     }
+  }
+  // It may have waited for ALTER TABLE. Begin then tries again, as a fused begin need not.
+  if (MustWaitInSteps(options.lock_options) && !options.locks.empty()) {
+    const LockTarget& first = options.locks.front();
+    const absl::Status found = GetTable({first.database, first.table}).status();
+    if (ReasonOf(found) == ErrorReason::kSnapshotTooOld) return found;
   }
   for (const TableName& table : options.writes) {
     SKEP_RETURN_IF_ERROR(AllocateWriteId(table).status());

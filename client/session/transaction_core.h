@@ -4,6 +4,7 @@
 // which talks to the server, and client/table, which touches files.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -127,10 +128,20 @@ class TransactionCore {
     return NoHistory(name);
   }
 
-  // For a statement that must miss no row, such as an upsert, once it has its locks. Unless they
-  // came before the snapshot was used, the commit conflicts if what is read of the table from now
-  // on has changed since the snapshot.
+  // For a statement that must miss no row, once it has its locks. Unless they came before the
+  // snapshot was used, the commit conflicts if what is read of the table from now on has changed
+  // since the snapshot.
   virtual void RequireCurrentRows(const TableName& /*name*/) {}
+  // The same for a statement whose locks let appends pass, but only if the writes that the snapshot
+  // misses make a difference to it. `digest` sums up what it would do, when it reads the table
+  // through the given transaction, or with null through this one.
+  using Digest = std::function<absl::StatusOr<uint64_t>(const std::shared_ptr<TransactionCore>&)>;
+  enum class Check { kAfterWait, kAlways };
+  virtual absl::Status CheckMissedWrites(const TableName& /*name*/,
+                                         Check /*when*/,
+                                         const Digest& /*digest*/) {
+    return absl::OkStatus();
+  }
   // Before the partitions are listed or read. They need not exist; none means the whole table.
   // Errors: TABLE_NOT_TRANSACTIONAL in a serializable transaction.
   virtual absl::Status NoteRead(const TableInfo& /*table*/,
@@ -146,8 +157,9 @@ class TransactionCore {
   // The name under which the server knows the transaction's owner.
   virtual absl::StatusOr<std::string> GetUser() { return std::string(); }
 
-  // While this is on, a statement locks each partition as it declares it, instead of the table.
-  virtual void LockByPartition(const TableName& /*name*/, bool /*on*/) {}
+  // Except with kOff, statements lock each partition as they declare it, instead of the table.
+  enum class PartitionLocks { kOff, kForAppends, kForChanges };
+  virtual void LockByPartition(const TableName& /*name*/, PartitionLocks /*how*/) {}
   // Starts a statement: takes the lock that `op` needs and holds not yet (SHARED_WRITE; EXCL_WRITE
   // for overwrite), waiting for it until the session's lock deadline; allocates the write id (once
   // per table) and the statement id. Every statement must be ended by EndWrite or FailWrite: Commit

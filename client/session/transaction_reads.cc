@@ -1,13 +1,16 @@
 // What a transaction sees: tables, partitions, lists. Answers belong to its snapshot and are kept.
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include <absl/cleanup/cleanup.h>
 
 #include "client/session/partition_storage.h"
 #include "client/session/remote_transaction.h"
 #include "client/session/table_wire.h"
-#include "proto/wire/root_wire.h"
 #include "proto/wire/base_wire.h"
 #include "proto/wire/file_wire.h"
+#include "proto/wire/root_wire.h"
 #include "proto/wire/snapshot_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -18,6 +21,13 @@ namespace {
 constexpr int kPageSize = 1'000;
 // Beyond that many the answer with all lists would cost more than pins that a restart spread.
 constexpr size_t kTablesNamedAtOnce = 16;
+
+bool HasCommitsBeyond(const ValidIds& later, const ValidIds& earlier) {
+  for (int64_t id = earlier.high + 1; id <= later.high; ++id) {
+    if (later.IsValid(id)) return true;
+  }
+  return std::ranges::any_of(earlier.open, [&](int64_t id) { return later.IsValid(id); });
+}
 
 }  // namespace
 
@@ -35,7 +45,12 @@ absl::StatusOr<TableInfo> RemoteTransaction::GetTable(const TableName& name) {
 }
 
 absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListPartitions(const TableName& name) {
-  return ListPartitionsAsOf(name, id());
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> own, ListPartitionsAsOf(name, id()));
+  absl::MutexLock lock(&mutex_);
+  if (foreign_partitions_.empty()) return own;
+  std::vector<std::string> all;
+  std::ranges::set_union(own, foreign_partitions_, std::back_inserter(all));
+  return all;
 }
 
 absl::StatusOr<std::vector<std::string>> RemoteTransaction::ListCommittedPartitions(
@@ -148,6 +163,44 @@ absl::StatusOr<std::vector<FileRecord>> RemoteTransaction::GetFiles(
 void RemoteTransaction::RequireCurrentRows(const TableName& name) {
   absl::MutexLock lock(&mutex_);
   if (!locked_before_use_.contains(name)) checked_tables_.insert(name);
+}
+
+absl::Status RemoteTransaction::CheckMissedWrites(const TableName& name,
+                                                  Check when,
+                                                  const Digest& digest) {
+  const bool is_unused = !HasUsedSnapshot();
+  {
+    absl::MutexLock lock(&mutex_);
+    const bool misses_none = locked_before_use_.contains(name) || (was_current_ && is_unused);
+    if (notes_reads_ || is_read_only() || misses_none || checked_tables_.contains(name) ||
+        (when == Check::kAfterWait && !awaited_tables_.contains(name)))
+      return absl::OkStatus();
+  }
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot seen, GetValidWriteIds(name));
+  SKEP_ASSIGN_OR_RETURN(const auto now,
+                        Begin(session_, {.mode = TransactionMode::kReadOnly, .reads = {name}}));
+  const absl::Cleanup end = [&] { now->Commit().IgnoreError(); };
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot all, now->GetValidWriteIds(name));
+  if (!HasCommitsBeyond(all.ids, seen.ids)) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(now->SeeWritesOf(*this, name));
+  SKEP_ASSIGN_OR_RETURN(const uint64_t without, digest(nullptr));
+  const absl::StatusOr<uint64_t> with = digest(now);
+  if (absl::IsCancelled(with.status())) return with.status();
+  if (with.ok() && *with == without) return absl::OkStatus();
+  has_missed_rows_ = true;
+  RequireCurrentRows(name);
+  return absl::OkStatus();
+}
+
+absl::Status RemoteTransaction::SeeWritesOf(RemoteTransaction& writer, const TableName& name) {
+  SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot theirs, writer.GetValidWriteIds(name));
+  if (theirs.own.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> partitions, writer.ListPartitions(name));
+  absl::MutexLock lock(&mutex_);
+  foreign_partitions_ = std::move(partitions);
+  write_ids_[name] = WriteId(theirs.own.front());
+  std::erase(lists_.at(name).ids.open, theirs.own.front());
+  return absl::OkStatus();
 }
 
 absl::Status RemoteTransaction::NoteRead(const TableInfo& table,

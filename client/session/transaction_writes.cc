@@ -63,7 +63,7 @@ absl::StatusOr<WriteStatement> RemoteTransaction::BeginWrite(const TableName& na
 absl::StatusOr<LockGrant> RemoteTransaction::LockForWrite(const TableInfo& table, WriteOp op) {
   {
     absl::MutexLock lock(&mutex_);
-    if (write_locks_.contains({table.name, op}) || locked_by_partition_.contains(table.name))
+    if (write_locks_.contains({table.name, op}) || partition_locks_.contains(table.name))
       return LockGrant{};
   }
   v1::AcquireLocksRequest request;
@@ -73,6 +73,7 @@ absl::StatusOr<LockGrant> RemoteTransaction::LockForWrite(const TableInfo& table
   component->mutable_resource()->set_table(table.name.table);
   component->set_kind(op == WriteOp::kOverwrite ? v1::LOCK_KIND_EXCL_WRITE
                                                 : v1::LOCK_KIND_SHARED_WRITE);
+  component->set_appends_pass(op == WriteOp::kInsert);
   component->set_operation(wire::ToProto(op));
   component->set_dynamic_partitions(table.partitioned());
   absl::StatusOr<LockGrant> grant = Acquire(request, session_->options().lock_deadline);
@@ -85,24 +86,30 @@ absl::StatusOr<LockGrant> RemoteTransaction::LockForWrite(const TableInfo& table
   return grant;
 }
 
-void RemoteTransaction::LockByPartition(const TableName& name, bool on) {
+void RemoteTransaction::AssumeInsertLocks(const TableName& name) {
   absl::MutexLock lock(&mutex_);
-  locked_by_partition_.erase(name);
-  if (on) locked_by_partition_.insert(name);
+  write_locks_.insert({name, WriteOp::kInsert});
+}
+
+void RemoteTransaction::LockByPartition(const TableName& name, PartitionLocks how) {
+  absl::MutexLock lock(&mutex_);
+  partition_locks_.erase(name);
+  if (how != PartitionLocks::kOff) partition_locks_.emplace(name, how);
 }
 
 absl::Status RemoteTransaction::LockDeclared(const v1::AddPartitionsRequest& declared) {
   const TableName table{declared.table().database(), declared.table().table()};
+  const bool overwrites = declared.operation() == v1::WRITE_OPERATION_OVERWRITE;
+  LockMode mode = LockMode::kExclWrite;
   {
     absl::MutexLock lock(&mutex_);
-    if (!locked_by_partition_.contains(table)) return absl::OkStatus();
+    const auto how = partition_locks_.find(table);
+    if (how == partition_locks_.end()) return absl::OkStatus();
+    if (how->second == PartitionLocks::kForAppends && !overwrites) mode = LockMode::kSharedWrite;
   }
-  const LockMode mode = declared.operation() == v1::WRITE_OPERATION_OVERWRITE
-                            ? LockMode::kExclWrite
-                            : LockMode::kSharedWrite;
   std::vector<LockTarget> targets;
   for (const std::string& partition : declared.partitions())
-    targets.push_back({table.database, table.table, partition, mode});
+    targets.push_back({table.database, table.table, partition, mode, !overwrites});
   return Lock(targets, {.wait = session_->options().lock_deadline}).status();
 }
 

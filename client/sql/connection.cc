@@ -54,7 +54,7 @@ constexpr StatementKind kStatements[] = {
     {"CREATE VIEW", CreatePlainView, kAlone},
     {"CREATE OR REPLACE VIEW", ReplacePlainView, kAlone},
     {"ALTER VIEW", AlterPlainView, kAlone},
-    {"DROP VIEW", DropPlainView, kAlone},
+    {"DROP VIEW", DropPlainView},
     {"SHOW VIEWS", ShowPlainViews},
     {"CREATE TEMPORARY MACRO", CreateMacro},
     {"DROP TEMPORARY MACRO", DropMacro},

@@ -13,10 +13,12 @@
 #include <fmt/format.h>
 
 #include "client/table/merge_rows.h"
+#include "client/table/row_locks.h"
 #include "client/table/snapshot_scan.h"
 #include "client/table/statement.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/arrow_status.h"
 #include "storage/format/file_errors.h"
 #include "storage/format/orc/bloom_filter.h"
@@ -65,8 +67,11 @@ absl::StatusOr<bool> SurvivesAsPartition(const Column& column,
 
 class Merger {
  public:
-  Merger(Transaction& transaction, TableInfo table, const MergeOptions& options, int64_t rows)
-      : transaction_(transaction),
+  Merger(std::shared_ptr<TransactionCore> core,
+         TableInfo table,
+         const MergeOptions& options,
+         int64_t rows)
+      : core_(std::move(core)),
         table_(std::move(table)),
         options_(options),
         source_keys_(std::clamp<int64_t>(rows, 1, kMostFilteredKeys), kFalsePositives),
@@ -102,6 +107,23 @@ class Merger {
     return MergeResult{.inserted = unmatched_.rows(),
                        .updated = updates() ? matched_.rows() : 0,
                        .deleted = updates() ? 0 : matched_.rows()};
+  }
+
+  // After Run: a TransactionCore::Digest of the rows that it has chosen.
+  absl::StatusOr<uint64_t> Digest() {
+    uint64_t sum = 0;
+    const auto add = [&](const BatchPtr& rows) {
+      for (int64_t row = 0; row < rows->num_rows(); ++row) {
+        const auto value = [&](Extra extra) { return ExtraOf(*rows, extra).Value(row); };
+        sum += ExtraOf(*rows, kRowId).IsValid(row)
+                   ? HashOfRowId(value(kWriteId), value(kBucket), value(kRowId))
+                   : HashOfRowId(-1, -1, value(kSourceRow));
+      }
+      return absl::OkStatus();
+    };
+    SKEP_RETURN_IF_ERROR(matched_.ForEach(add));
+    SKEP_RETURN_IF_ERROR(unmatched_.ForEach(add));
+    return sum;
   }
 
  private:
@@ -196,8 +218,7 @@ class Merger {
     for (const Column& column : columns_) {
       if (updates() && !IsGiven(column.name)) read.columns.push_back(column.name);
     }
-    SKEP_ASSIGN_OR_RETURN(const auto scan,
-                          SnapshotScan::Open(transaction_.core(), fs_, table_.name, read));
+    SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(core_, fs_, table_.name, read));
     while (true) {
       SKEP_ASSIGN_OR_RETURN(const std::optional<SnapshotBatch> next, scan->Next());
       if (!next) return absl::OkStatus();
@@ -355,9 +376,8 @@ class Merger {
     if (options_.dry_run || matched_.rows() + unmatched_.rows() == 0) return absl::OkStatus();
     const WriteKind kind = ignores() ? WriteKind::kInsert : WriteKind::kUpdate;
     const int64_t memory = std::max(options_.memory / 2, StatementOptions::kLeastMemory);
-    SKEP_ASSIGN_OR_RETURN(
-        const auto statement,
-        Statement::Open(transaction_.core(), fs_, table_.name, kind, {.memory = memory}));
+    SKEP_ASSIGN_OR_RETURN(const auto statement,
+                          Statement::Open(core_, fs_, table_.name, kind, {.memory = memory}));
     SKEP_RETURN_IF_ERROR(matched_.ForEach([&](const BatchPtr& rows) {
       SKEP_RETURN_IF_ERROR(Delete(*statement, *rows));
       return updates() ? Insert(*statement, *rows, /*is_new=*/false) : absl::OkStatus();
@@ -367,7 +387,7 @@ class Merger {
     return statement->Finish().status();
   }
 
-  Transaction& transaction_;
+  const std::shared_ptr<TransactionCore> core_;
   const TableInfo table_;
   const MergeOptions& options_;
   fs::UriFileSystem fs_;
@@ -431,20 +451,52 @@ absl::StatusOr<MergeResult> MergeRows(Transaction& transaction,
   if (options.on.empty()) {
     return MakeError(ErrorReason::kInvalidRequest, "a merge needs a key column", {{"field", "on"}});
   }
+  const std::shared_ptr<TransactionCore> core = transaction.core();
   if (!options.dry_run) {
+    const std::vector<LockTarget> whole = {RowChangeLock(table)};
     SKEP_RETURN_IF_ERROR(
-        transaction.Lock({{table.database, table.table, "", LockMode::kExclWrite}}, options.lock)
-            .status());
-    if (options.insert_unmatched) transaction.core()->RequireCurrentRows(table);
+        transaction.Lock(source.locks.empty() ? whole : source.locks, options.lock).status());
   }
-  SKEP_ASSIGN_OR_RETURN(TableInfo info, transaction.core()->GetTable(table));
+  SKEP_ASSIGN_OR_RETURN(TableInfo info, core->GetTable(table));
   if (!HasRowIds(info.kind) && options.when_matched != MergeOptions::Matched::kIgnore) {
     return MakeError(ErrorReason::kOperationNotAllowed,
                      "cannot update or delete rows of " + table.ToString() +
                          ": only the rows of a full-ACID table have ids",
                      {{"table", table.ToString()}, {"operation", "merge"}});
   }
-  return Merger(transaction, std::move(info), options, source.rows).Run(source);
+  const auto digest =
+      [&](const std::shared_ptr<TransactionCore>& other) -> absl::StatusOr<uint64_t> {
+    MergeOptions trial = options;
+    trial.dry_run = true;
+    Merger merger(other ? other : core, info, trial, source.rows);
+    SKEP_RETURN_IF_ERROR(merger.Run({source.rows, source.read}).status());
+    return merger.Digest();
+  };
+  if (!options.dry_run) {
+    using Check = TransactionCore::Check;
+    SKEP_RETURN_IF_ERROR(core->CheckMissedWrites(
+        table, options.insert_unmatched ? Check::kAlways : Check::kAfterWait, digest));
+  }
+  return Merger(core, std::move(info), options, source.rows).Run(source);
+}
+
+std::vector<LockTarget> PartitionLocksOfMerge(const TableName& table,
+                                              const std::vector<Column>& keys,
+                                              const MergeSource& source,
+                                              const MergeOptions& options) {
+  const auto is_matched = [&](const Column& key) {
+    return std::ranges::any_of(
+        options.on, [&](const std::string& name) { return AsciiEqualsIgnoreCase(name, key.name); });
+  };
+  if (keys.empty() || !std::ranges::all_of(keys, is_matched)) return {};
+  std::set<std::string> names;
+  const absl::Status read = source.read([&](const BatchPtr& rows) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const auto routes, table::RowsByPartition(*rows, keys));
+    for (const auto& [name, indices] : routes) names.insert(name);
+    return names.size() > kMaxPartitionLocks ? absl::OutOfRangeError("") : absl::OkStatus();
+  });
+  if (!read.ok()) return {};  // the merge reports a bad value
+  return Transformed(names, [&](const std::string& name) { return RowChangeLock(table, name); });
 }
 
 }  // namespace skep::client

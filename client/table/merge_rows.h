@@ -14,7 +14,15 @@ struct MergeSource {
   // Called for the first key that the table lacks and that several rows insert. The status is like
   // the error for a repeated key that the table has.
   std::function<void(const absl::Status&)> on_repeated_new_key = nullptr;
+  std::vector<LockTarget> locks = {};  // from PartitionLocksOfMerge; if empty, the table is locked
 };
+
+// The locks on all partitions that the merge can touch. Empty unless its key has all the partition
+// columns `keys`, and the source has few values for them. The source is in the table's types.
+std::vector<LockTarget> PartitionLocksOfMerge(const TableName& table,
+                                              const std::vector<Column>& keys,
+                                              const MergeSource& source,
+                                              const MergeOptions& options);
 
 // A row whose key a partition stores as another value, such as '' as NULL, would never be replaced
 // or deleted. `keys` may lack the partition column. Errors: kInvalidRequest, with the row.

@@ -127,9 +127,11 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
   if (on_warning_ && table_.kind == TableKind::kExternal)
     WarnOfForeignLog(fs_, table_, on_warning_);
   if (on_warning_ && table_.stale_by.count() > 0) {
-    on_warning_(fmt::format("{0} is as Hive had it {1} ago; restart the `skepctl replicate` that follows {2}",
-                            name.ToString(),
-                            FormatSpan(table_.stale_by), PropertyIgnoreCase(table_.properties, kFollowedMetastoreProperty)));
+    on_warning_(fmt::format(
+        "{0} is as Hive had it {1} ago; restart the `skepctl replicate` that follows {2}",
+        name.ToString(),
+        FormatSpan(table_.stale_by),
+        PropertyIgnoreCase(table_.properties, kFollowedMetastoreProperty)));
   }
   // Hive's newest partitions are no strays.
   if (!on_warning_ || !options.partition.empty() || !Ownership(table_).may_read_by_listing())
@@ -149,9 +151,22 @@ absl::Status SnapshotScan::Prepare(const TableName& name, const SnapshotScanOpti
     on_warning_(Printable(usual + " is not read: the partition is at " + storage.location));
   }
   SKEP_ASSIGN_OR_RETURN(const auto outside,
-                        table::FindFilesOutsidePartitions(fs_, table_.location, inside));
+                        table::FindFilesOutsidePartitions(
+                            fs_,
+                            table_.location,
+                            inside,
+                            std::bind_front(&SnapshotScan::IsOfOtherTransaction, this)));
   for (const table::UnreadFile& file : outside) WarnOf(file, "");
   return absl::OkStatus();
+}
+
+bool SnapshotScan::IsOfOtherTransaction(const acid::AcidDirName& dir) {
+  if (!IsTransactional(table_.kind) || write_ids_.ids.IsValid(dir.max_write_id)) return false;
+  if (dir.max_write_id > issued_) {
+    const auto records = core_->GetFiles(write_ids_.table_id, {""});
+    if (records.ok() && !records->empty()) issued_ = records->front().next_write_id.value() - 1;
+  }
+  return dir.max_write_id <= std::max(issued_, write_ids_.ids.high);
 }
 
 absl::Status SnapshotScan::PreparePast(PastTable past, const SnapshotScanOptions& options) {

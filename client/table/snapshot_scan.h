@@ -92,6 +92,8 @@ class SnapshotScan {
   SnapshotScan(std::shared_ptr<TransactionCore> core, fs::FileSystem& fs)
       : core_(std::move(core)), fs_(fs) {}
   absl::Status Prepare(const TableName& name, const SnapshotScanOptions& options);
+  // Whether its write id has been issued, but is not committed in the snapshot.
+  bool IsOfOtherTransaction(const acid::AcidDirName& dir);
   absl::Status PreparePast(PastTable past, const SnapshotScanOptions& options);
   fs::FileSystem& files() const { return past_files_ != nullptr ? *past_files_ : fs_; }
   absl::Status Configure(const SnapshotScanOptions& options);
@@ -115,6 +117,7 @@ class SnapshotScan {
   std::shared_ptr<fs::FileSystem> past_files_;  // also for a split of the past
   TableInfo table_;
   WriteIdSnapshot write_ids_;
+  int64_t issued_ = 0;  // the highest write id, when it was last asked for
   int64_t numbering_ = 0;
   acid::Visibility visibility_;
   table::ScanOptions scan_options_;

@@ -111,6 +111,7 @@ absl::Status Statement::Start(fs::FileSystem& fs) {
   SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, table, {""}));
   if (!table.partitioned()) SKEP_RETURN_IF_ERROR(CheckUnwritten(fs, {""}));
   const auto declare = [this, &fs](const std::vector<std::string>& partitions) -> absl::Status {
+    if (options_.on_partitions) SKEP_RETURN_IF_ERROR(options_.on_partitions(partitions));
     SKEP_RETURN_IF_ERROR(CheckPartitionsPresent(fs, partitions));
     SKEP_RETURN_IF_ERROR(CheckPartitionLinks(*core_, fs, write_.table, partitions));
     SKEP_RETURN_IF_ERROR(CheckUnwritten(fs, partitions));

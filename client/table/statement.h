@@ -5,6 +5,7 @@
 // and filesystem.
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -32,6 +33,8 @@ struct StatementOptions {
   int64_t memory = kDefaultMemory;  // for the open files and the rows that wait for theirs
   int32_t own_bucket = 0;           // as in table::WriteTarget
   bool rolls_back = false;          // for the table's history
+  // Called before a transaction first writes to these partitions.
+  std::function<absl::Status(const std::vector<std::string>&)> on_partitions = nullptr;
 };
 
 // Thread-compatible. The contract of each call is TableWriter's.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -11,7 +12,9 @@
 
 #include "client/session/lease.h"
 #include "client/session/session_clock.h"
+#include "client/session/session_impl.h"
 #include "client/session/transaction_batch.h"
+#include "client/table/row_locks.h"
 #include "client/table/statement.h"
 #include "skep/errors.h"
 #include "storage/base/log.h"
@@ -37,9 +40,13 @@ class UncommittedRows {
   bool complete() const { return bytes_ <= kMaxBytes; }
   const std::vector<Insert>& inserts() const { return inserts_; }
 
+  bool HasRoomFor(const arrow::RecordBatch& rows) const {
+    return bytes_ + SizeOf(rows) <= kMaxBytes;
+  }
+
   void Add(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
     if (!complete()) return;
-    bytes_ += arrow::util::ReferencedBufferSize(rows).ValueOr(0) + kArrayBytes * rows.num_columns();
+    bytes_ += SizeOf(rows);
     if (complete()) {
       // Concatenation copies, so the caller may reuse its buffers.
       auto copy = arrow::ConcatenateRecordBatches({rows.Slice(0)});
@@ -53,9 +60,18 @@ class UncommittedRows {
   static constexpr int64_t kMaxBytes = 64 << 20;
   static constexpr int64_t kArrayBytes = 512;  // what even an empty array takes
 
+  static int64_t SizeOf(const arrow::RecordBatch& rows) {
+    return arrow::util::ReferencedBufferSize(rows).ValueOr(0) + kArrayBytes * rows.num_columns();
+  }
+
   std::vector<Insert> inserts_;
   int64_t bytes_ = 0;
 };
+
+LockOptions DefaultWaitOf(const Session& session) {
+  const std::chrono::milliseconds given = session.impl().options().lock_deadline;
+  return {given == SessionOptions().lock_deadline ? kStreamLockWait : given};
+}
 
 }  // namespace
 
@@ -65,6 +81,7 @@ class StreamWriter::Impl {
       : session_(session),
         table_(table.name),
         options_(std::move(options)),
+        first_lock_(table.partition_columns.empty() ? "" : options_.partition),
         // A batch syncs its files at each commit, which only local files allow. Trino cannot read
         // its side files.
         may_batch_(table.kind == TableKindName(TableKind::kFullAcid) &&
@@ -82,6 +99,12 @@ class StreamWriter::Impl {
 
   absl::Status Insert(const std::optional<std::string>& partition, const arrow::RecordBatch& rows) {
     if (writes_ahead_) return Write(partition, rows);
+    // Rows that cannot be written again must not meet a partition that is locked or overwritten.
+    if (!first_lock_ && !locks_table_ && !uncommitted_.HasRoomFor(rows)) {
+      if (txn_ != nullptr) interrupted_table_ = table_id_;
+      EndBatch();
+      locks_table_ = true;
+    }
     SKEP_RETURN_IF_ERROR(InTransaction([&] { return Write(partition, rows); }));
     uncommitted_.Add(partition, rows);
     return absl::OkStatus();
@@ -91,6 +114,7 @@ class StreamWriter::Impl {
     const bool moves = !options_.source.empty() && position != position_;
     if (txn_ == nullptr && !moves) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(InTransaction([&] { return TryCommit(position); }));
+    locks_table_ = !uncommitted_.complete();
     uncommitted_ = {};
     if (IsSpent()) EndBatch();
     return absl::OkStatus();
@@ -115,11 +139,12 @@ class StreamWriter::Impl {
 
   void Abort() {
     uncommitted_ = {};
+    partitions_.clear();
     EndBatch();
   }
 
   void Idle() {
-    if (txn_ == nullptr && IsOld()) EndBatch();
+    if (txn_ == nullptr && batch_ != nullptr && IsSpent()) EndBatch();
   }
 
  private:
@@ -155,10 +180,11 @@ class StreamWriter::Impl {
     const ErrorReason reason = ReasonOf(status);
     const bool bad_row = !written.ok() && (reason == ErrorReason::kValueOutOfRange ||
                                            reason == ErrorReason::kInvalidRequest);
-    const bool again = bad_row || HasExpired(status);
+    const bool met_overwrite = MetOverwrite(status);
+    const bool again = met_overwrite || bad_row || HasExpired(status);
     EndBatch(status);
     if (!again) return status;
-    interrupted_table_ = table_id_;
+    if (!met_overwrite) interrupted_table_ = table_id_;
     return false;
   }
 
@@ -166,6 +192,25 @@ class StreamWriter::Impl {
   bool HasExpired(const absl::Status& status) const {
     return IsLeaseExpiry(status) ||
            (txn_ != nullptr && !IsServerAway(status) && IsLeaseExpiry(txn_->core()->CheckLease()));
+  }
+
+  absl::Status LockPartitions(const std::vector<std::string>& partitions) {
+    partitions_.insert(partitions.begin(), partitions.end());
+    locks_table_ |= partitions_.size() > kMaxPartitionLocks;
+    SKEP_ASSIGN_OR_RETURN(
+        const bool locked,
+        batch_->TryLock(partitions_.size() > kMaxPartitionLocks ? std::vector<std::string>(1)
+                                                                : partitions));
+    is_blocked_ = !locked;
+    if (locked) return absl::OkStatus();
+    return absl::DeadlineExceededError("another writer has locked a partition of " +
+                                       table_.ToString());
+  }
+
+  // If so, the next batch first waits for the locks of `partitions_`.
+  bool MetOverwrite(const absl::Status& status) {
+    return std::exchange(is_blocked_, false) || (ReasonOf(status) == ErrorReason::kWriteConflict &&
+                                                 MetadataOf(status).contains("winnerTxnId"));
   }
 
   // `cause` is the error that ends it, if any.
@@ -191,7 +236,9 @@ class StreamWriter::Impl {
 
   bool IsOld() const { return ClockOf(session_).MonoNow() - opened_ >= options_.batch_age; }
 
-  bool IsSpent() const { return batch_->unused() == 0 || statement_->outgrew_batch() || IsOld(); }
+  bool IsSpent() {
+    return batch_->unused() == 0 || statement_->outgrew_batch() || IsOld() || batch_->IsAwaited();
+  }
 
   // What would have fit into the batch's time. Growth is limited so that a short stream leaves few
   // unused ids.
@@ -203,21 +250,23 @@ class StreamWriter::Impl {
   }
 
   // Runs `step` in the open transaction, or begins one. A transaction whose lease ran out, as it
-  // may while the server is out of reach, has not committed, so its rows go into another.
+  // may while the server is out of reach, has not committed, so its rows go into another. So do
+  // those of one that has met an overwrite.
   absl::Status InTransaction(const std::function<absl::Status()>& step) {
     constexpr int kMaxAttempts = 3;
     TableId expected = std::exchange(interrupted_table_, TableId());
-    for (int attempt = 1; true; ++attempt) {
+    for (int expiries = 0; true;) {
       absl::Status status = txn_ == nullptr ? Begin(expected) : absl::OkStatus();
       if (status.ok()) status = step();
       if (status.ok()) return status;
-      const bool expired = HasExpired(status);
-      EndBatch(status);
-      if (!expired || !uncommitted_.complete() || attempt == kMaxAttempts) {
-        uncommitted_ = {};
+      const bool met_overwrite = MetOverwrite(status);
+      const bool again = met_overwrite || (HasExpired(status) && ++expiries < kMaxAttempts);
+      EndBatch(met_overwrite ? absl::OkStatus() : status);
+      if (!again || !uncommitted_.complete()) {
+        Abort();
         return status;
       }
-      expected = table_id_;
+      if (!met_overwrite) expected = table_id_;
     }
   }
 
@@ -228,17 +277,20 @@ class StreamWriter::Impl {
       txn_ = batch_->Next();
       return statement_->Continue(txn_->core());
     }
-    SKEP_ASSIGN_OR_RETURN(
-        batch_,
-        TransactionBatch::Open(
-            session_, table_, size_, {.agent = options_.agent, .lease = options_.lease}));
+    std::set<std::string> locked = partitions_;
+    if (first_lock_ || locks_table_) locked.insert(first_lock_.value_or(""));
+    if (locked.size() > kMaxPartitionLocks) locked = {""};
+    const BeginOptions begin{.agent = options_.agent,
+                             .lease = options_.lease,
+                             .lock_options = options_.lock.value_or(DefaultWaitOf(session_))};
+    SKEP_ASSIGN_OR_RETURN(batch_, TransactionBatch::Open(session_, table_, locked, size_, begin));
     txn_ = batch_->Next();
     opened_ = ClockOf(session_).MonoNow();
     SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn_->core()->GetTable(table_));
     table_id_ = table.id;
     if (!expected.is_none() && table.id != expected) {
       return MakeError(ErrorReason::kWriteConflict,
-                       "the lease of the stream's transaction ran out, and " + table_.ToString() +
+                       "the stream's transaction had to start again, and " + table_.ToString() +
                            " is now a different table; start the stream again to write to it",
                        {{"table", table_.ToString()}});
     }
@@ -246,7 +298,12 @@ class StreamWriter::Impl {
     if (size_ > 1) write_ids = {batch_->first_write_id(), batch_->last_write_id()};
     SKEP_ASSIGN_OR_RETURN(
         statement_,
-        Statement::Open(txn_->core(), fs_, table_, WriteKind::kInsert, {.batch = write_ids}));
+        Statement::Open(
+            txn_->core(),
+            fs_,
+            table_,
+            WriteKind::kInsert,
+            {.batch = write_ids, .on_partitions = std::bind_front(&Impl::LockPartitions, this)}));
     for (const auto& [partition, rows] : uncommitted_.inserts()) {
       SKEP_RETURN_IF_ERROR(Write(partition, *rows));
     }
@@ -269,6 +326,7 @@ class StreamWriter::Impl {
     }
     SKEP_RETURN_IF_ERROR(txn_->Commit());
     txn_.reset();
+    partitions_.clear();
     position_ = position;
     ++commits_;
     return absl::OkStatus();
@@ -278,6 +336,7 @@ class StreamWriter::Impl {
   fs::UriFileSystem fs_;
   const TableName table_;
   const StreamOptions options_;
+  const std::optional<std::string> first_lock_;
   const bool may_batch_;
   std::string position_;
   int32_t size_;  // of the current or next batch
@@ -287,6 +346,9 @@ class StreamWriter::Impl {
   TableId table_id_;           // of the current or last batch
   TableId interrupted_table_;  // for which CommitTogether has left transactions
   UncommittedRows uncommitted_;
+  std::set<std::string> partitions_;  // that the uncommitted rows go to
+  bool locks_table_ = false;          // while transactions are large
+  bool is_blocked_ = false;           // the last TryLock failed
   std::unique_ptr<TransactionBatch> batch_;
   std::unique_ptr<Transaction> txn_;
   std::unique_ptr<Statement> statement_;

@@ -84,6 +84,18 @@ ArrayOr RepeatZonedTimestamp(PartitionValue value,
   return RepeatTimestamp(value, type, length);
 }
 
+absl::Status CheckPartitionText(const Column& column, const std::string& text, int64_t row) {
+  constexpr size_t kMaxNameBytes = 255;
+  const bool fits = EscapePathComponent(text).size() + column.name.size() + 1 <= kMaxNameBytes;
+  if (fits && IsValidUtf8(text)) return absl::OkStatus();
+  return MakeError(ErrorReason::kInvalidRequest,
+                   fmt::format("row {}: the value of partition column `{}` {}",
+                               row,
+                               column.name,
+                               fits ? "is not UTF-8" : "is too long for a directory name"),
+                   {{"field", "rows"}, {"column", column.name}, {"row", std::to_string(row)}});
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<PartitionValue>> PartitionValuesOf(const std::string& name,
@@ -149,6 +161,26 @@ absl::StatusOr<std::optional<std::string>> PartitionText(const arrow::Array& arr
   std::string text;
   format::AppendValueText(array, index, type, &text);
   return text;
+}
+
+absl::StatusOr<std::map<std::string, std::vector<int64_t>>> RowsByPartition(
+    const arrow::RecordBatch& rows, const std::vector<Column>& keys) {
+  arrow::ArrayVector values;
+  for (const Column& key : keys) {
+    if (values.emplace_back(rows.GetColumnByName(key.name)) == nullptr)
+      return MakeError(ErrorReason::kInvalidRequest, "the rows lack the column `" + key.name + "`");
+  }
+  std::map<std::string, std::vector<int64_t>> routes;
+  for (int64_t row = 0; row < rows.num_rows(); ++row) {
+    PartitionSpec spec;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      SKEP_ASSIGN_OR_RETURN(auto text, PartitionText(*values[i], row, keys[i].type));
+      if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(keys[i], *text, row));
+      spec.values.emplace_back(keys[i].name, std::move(text));
+    }
+    routes[FormatPartition(spec)].push_back(row);
+  }
+  return routes;
 }
 
 }  // namespace skep::table

@@ -3,6 +3,7 @@
 // Partition columns: not in the files, but text in the directory names (N-11, W-13).
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,5 +44,10 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> WithPartitionValues(
 absl::StatusOr<std::optional<std::string>> PartitionText(const arrow::Array& array,
                                                          int64_t index,
                                                          const HiveType& type);
+
+// The indices of the rows by the name of their partition. `rows` has the columns `keys`, by name
+// and in the vocabulary. Errors: kInvalidRequest for a value that cannot name a partition.
+absl::StatusOr<std::map<std::string, std::vector<int64_t>>> RowsByPartition(
+    const arrow::RecordBatch& rows, const std::vector<Column>& keys);
 
 }  // namespace skep::table

@@ -30,7 +30,6 @@
 namespace skep::table {
 namespace {
 
-constexpr size_t kMaxNameBytes = 255;
 // A file number is the index of the partition's writer times this, plus the bucket.
 constexpr int64_t kFilesPerPartition = int64_t{1} << 32;
 
@@ -84,17 +83,6 @@ absl::Status CheckRows(const arrow::RecordBatch& rows,
     }
   }
   return absl::OkStatus();
-}
-
-absl::Status CheckPartitionText(const Column& column, const std::string& text, int64_t row) {
-  const bool fits = EscapePathComponent(text).size() + column.name.size() + 1 <= kMaxNameBytes;
-  if (fits && IsValidUtf8(text)) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidRequest,
-                   fmt::format("row {}: the value of partition column `{}` {}",
-                               row,
-                               column.name,
-                               fits ? "is not UTF-8" : "is too long for a directory name"),
-                   {{"field", "rows"}, {"column", column.name}, {"row", std::to_string(row)}});
 }
 
 std::vector<int64_t> AllRows(const arrow::RecordBatch& rows) {
@@ -221,20 +209,7 @@ absl::StatusOr<StatementWriter::Routes> StatementWriter::Route(
     const arrow::RecordBatch& rows) const {
   const TableSchema& schema = target_.schema;
   if (schema.partition_columns.empty()) return Routes{{"", AllRows(rows)}};
-  Routes routes;
-  const int first = static_cast<int>(schema.columns.size());
-  for (int64_t row = 0; row < rows.num_rows(); ++row) {
-    PartitionSpec spec;
-    for (size_t i = 0; i < schema.partition_columns.size(); ++i) {
-      const Column& column = schema.partition_columns[i];
-      SKEP_ASSIGN_OR_RETURN(
-          auto text, PartitionText(*rows.column(first + static_cast<int>(i)), row, column.type));
-      if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(column, *text, row));
-      spec.values.emplace_back(column.name, std::move(text));
-    }
-    routes[FormatPartition(spec)].push_back(row);
-  }
-  return routes;
+  return RowsByPartition(rows, schema.partition_columns);
 }
 
 std::map<int64_t, std::vector<int64_t>> StatementWriter::RowsByFile(
@@ -383,9 +358,12 @@ absl::Status StatementWriter::Load(const std::string& partition,
         fs_, path, target_.format, target_.properties, target_.schema.columns, verify));
   } else {
     // The file may be one that only Hive can read, but text with another delimiter is refused.
-    absl::Status read = ReadWholeFile(
-        fs_, path, target_.format, target_.properties, target_.schema.columns,
-        [](const format::BatchPtr&) { return absl::OkStatus(); });
+    absl::Status read = ReadWholeFile(fs_,
+                                      path,
+                                      target_.format,
+                                      target_.properties,
+                                      target_.schema.columns,
+                                      [](const format::BatchPtr&) { return absl::OkStatus(); });
     if (ReasonOf(read) == ErrorReason::kInvalidRequest) return read;
   }
   PartitionWriter& writer = *writers_[Touch(partition)];

@@ -126,7 +126,12 @@ class SessionTxn {
       LockTarget target{"db", "", "", static_cast<LockMode>(dice().Below(4))};
       if (!dice().OneIn(10)) target.table = table.name.table;
       if (!target.table.empty() && dice().OneIn(2)) target.partition = world_.AnyPartition(table);
-      held.push_back({{target.database, target.table, target.partition}, KindOf(target.mode)});
+      const bool writes =
+          target.mode == LockMode::kSharedWrite || target.mode == LockMode::kExclWrite;
+      target.appends_pass = writes && dice().OneIn(2);
+      held.push_back({{target.database, target.table, target.partition},
+                      KindOf(target.mode),
+                      target.appends_pass});
       targets.push_back(std::move(target));
     }
     client::LockOptions options;

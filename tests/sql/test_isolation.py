@@ -113,7 +113,7 @@ class IsolationTest(SqlTest):
                 ("INSERT OVERWRITE TABLE t PARTITION (day = 4, hour = 0) VALUES (4)", False),
                 ("TRUNCATE TABLE t PARTITION (day = 3, hour = 0)", False),
                 ("MERGE INTO t USING (SELECT 4 k) s ON a = k AND day = 4 WHEN MATCHED THEN UPDATE SET a = 44", False),
-                ("DELETE FROM t WHERE day < 2", True), ("DELETE FROM t WHERE a = 2", True), ("INSERT INTO t VALUES (5, 5, 0)", True)):
+                ("DELETE FROM t WHERE day < 2", True), ("DELETE FROM t WHERE a = 2", True), ("INSERT INTO t VALUES (5, 1, 0)", False)):
             with self.subTest(statement):
                 if waits:
                     times_out(self.try_sql, "was not granted", statement)
@@ -125,4 +125,4 @@ class IsolationTest(SqlTest):
         waiter.stdin.flush()
         self.wait_for_waiter()
         self.send(holder, "COMMIT")
-        self.assertEqual(self.send(waiter, "SELECT a, day FROM t ORDER BY day"), [[22, 1], [22, 2], [44, 4]])
+        self.assertEqual(self.send(waiter, "SELECT a, day FROM t ORDER BY day, a"), [[10, 1], [22, 1], [22, 2], [44, 4]])

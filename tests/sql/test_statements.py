@@ -48,7 +48,7 @@ class ErrorTest(SqlTest):
             "two columns named `k`": "CREATE TABLE u AS @SELECT k, k FROM t",
             "Overflow in multiplication": "@CREATE TABLE u AS SELECT k * 2 AS v FROM t",
             "cannot run inside a transaction": "BEGIN; DELETE FROM t; @DROP TABLE t",
-            "DROP VIEW cannot run inside a transaction": "BEGIN; @DROP VIEW IF EXISTS v",
+            "ALTER VIEW cannot run inside a transaction": "BEGIN; @ALTER VIEW v RENAME TO w",
             "read-only": "START TRANSACTION READ ONLY; @DELETE FROM t",
             "does not replicate": "EXPORT TABLE t TO '/x' @FOR replication('1')",
             "found ISOLATION": "START TRANSACTION @ISOLATION",

@@ -98,15 +98,14 @@ class Ingest(DaemonTest):
         self.compact(table, "major")
         self.assertEqual(self.keys(table), [1, 2, 3, 4, 5])
 
-    def test_a_truncate_waits_for_the_batch_and_the_stream_goes_on(self):
+    def test_a_batch_ends_for_a_truncate_and_the_stream_goes_on(self):
         table = self.create("k int")
-        process = self.start(table, "--commit-every", 1, "--batch-size", 2)
+        process = self.start(table, "--commit-every", 1, "--batch-size", 10)
         process.stdin.write(b"k\n1\n")
         wait_for(lambda: self.keys(table) == [1], "a commit")
-        with subprocess.Popen([SKEPCTL, "truncate", "table", table, "--yes"], env=self.env, stdout=subprocess.DEVNULL):
-            wait_for(lambda: "WAITING" in self.ctl("show", "locks", table, "--json"), "the truncate's request")
-            process.stdin.write(b"2\n3\n")
-        wait_for(lambda: self.keys(table) == [3], "the row after the truncate")
+        self.ctl("truncate", "table", table, "--yes")
+        process.stdin.write(b"2\n3\n")
+        wait_for(lambda: self.keys(table) == [2, 3], "the rows after the truncate")
 
     def test_a_missing_directory_is_not_created_again(self):
         table = self.create("k int", "--partitioned-by", "p int")

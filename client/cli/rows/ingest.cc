@@ -5,13 +5,16 @@
 #include <fmt/format.h>
 
 #include "client/cli/commands.h"
+#include "client/cli/interrupts.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/human.h"
 #include "client/cli/output/print.h"
 #include "client/cli/rows/ingest_options.h"
+#include "skep/stream_writer.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -50,8 +53,8 @@ class IngestProgressLine {
   MonoTime due_;
 };
 
-// An interrupted ingest first finishes its call to the server, which may take until --timeout.
-// After a few seconds of that, signals end the process again.
+// An interrupted ingest stops waiting for a lock, but finishes any other call to the server, which
+// may take until --timeout. After a few seconds of that, the process ends.
 class InterruptWatcher {
  public:
   explicit InterruptWatcher(Run& run) : thread_([this, &run] { WatchInterrupts(run); }) {}
@@ -62,16 +65,25 @@ class InterruptWatcher {
   InterruptWatcher(const InterruptWatcher&) = delete;
   InterruptWatcher& operator=(const InterruptWatcher&) = delete;
 
+  // A stream has nobody to start it again, so it waits for as long as it takes.
+  void SetLockWaits(Run& run, ingest::IngestOptions& options) const {
+    client::LockOptions lock = run.lock_options();
+    if (options.is_stream() && !run.global().timeout) lock.wait = client::kStreamLockWait;
+    lock.stop = stop_.get_token();
+    options.append_lock = options.overwrite_lock = lock;
+    if (options.merge) options.merge->lock = lock;
+  }
+
  private:
   void WatchInterrupts(Run& run) {
     while (!run.io().interrupted) {
       if (done_.WaitForNotificationWithTimeout(absl::Milliseconds(100))) return;
     }
-    if (done_.WaitForNotificationWithTimeout(absl::Seconds(5))) return;
-    run.Warn("the open transaction has not ended yet; another Ctrl-C leaves it to its lease");
-    run.io().catch_interrupts(false);
+    stop_.request_stop();
+    if (!done_.WaitForNotificationWithTimeout(kTimeToAbort)) EndWithoutAbort(run);
   }
 
+  std::stop_source stop_;
   absl::Notification done_;
   std::thread thread_;
 };
@@ -132,10 +144,13 @@ absl::StatusOr<int> RunCommand(Run& run, const Ingest& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.streaming_session());
   const auto done = [&] {
     const InterruptWatcher watcher(run);
+    watcher.SetLockWaits(run, ingesting);
     return session->Ingest(ingesting);
   }();
   run.io().catch_interrupts(false);
   line.Clear();
+  if (ReasonOf(done.status()) == ErrorReason::kTxnAborted && run.io().interrupted)
+    return absl::CancelledError("interrupted");
   SKEP_RETURN_IF_ERROR(done.status());
   SKEP_RETURN_IF_ERROR(PrintIngested(run, ingesting, *done, created));
   return kDone;

@@ -233,7 +233,7 @@ class SqlShell {
     const auto print = [&](const arrow::RecordBatch& batch) {
       return result->activity ? absl::OkStatus() : printer.Print(batch, result->columns);
     };
-    watcher_.emplace(run_, *connection_);
+    watcher_.emplace(run_, *connection_, at_prompt_);
     const absl::StatusOr<std::string> message = connection_->Execute(statement, {begin, print});
     watcher_.reset();
     SKEP_RETURN_IF_ERROR(message.status());

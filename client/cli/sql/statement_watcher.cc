@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "client/cli/interrupts.h"
 #include "storage/base/counted.h"
 
 namespace skep::cli {
@@ -24,8 +25,11 @@ std::string ProgressText(const sql::Progress& progress) {
 
 }  // namespace
 
-StatementWatcher::StatementWatcher(Run& run, sql::Connection& connection)
-    : run_(run), connection_(connection), may_show_(!run.global().quiet) {
+StatementWatcher::StatementWatcher(Run& run, sql::Connection& connection, bool is_at_prompt)
+    : run_(run),
+      connection_(connection),
+      is_at_prompt_(is_at_prompt),
+      may_show_(!run.global().quiet) {
   run_.io().catch_interrupts(true);
   thread_ = std::thread([this] { WatchStatement(); });
 }
@@ -45,8 +49,15 @@ void StatementWatcher::HideProgress() {
 
 void StatementWatcher::WatchStatement() {
   const MonoTime start = run_.io().clock.MonoNow();
-  while (!done_.WaitForNotificationWithTimeout(absl::Milliseconds(50))) {
-    if (run_.io().interrupted) connection_.Interrupt();
+  constexpr absl::Duration kTick = absl::Milliseconds(50);
+  absl::Duration since_interrupt;
+  while (!done_.WaitForNotificationWithTimeout(kTick)) {
+    if (run_.io().interrupted) {
+      connection_.Interrupt();
+      since_interrupt += kTick;
+    }
+    // At a prompt, Ctrl-C ends only the statement.
+    if (since_interrupt > kTimeToAbort && !is_at_prompt_) EndWithoutAbort(run_);
     const auto seconds = (run_.io().clock.MonoNow() - start) / std::chrono::seconds(1);
     const absl::MutexLock lock(&mutex_);
     if (!may_show_ || seconds == 0) continue;

@@ -14,7 +14,7 @@ namespace skep::cli {
 // terminal.
 class StatementWatcher {
  public:
-  StatementWatcher(Run& run, sql::Connection& connection);
+  StatementWatcher(Run& run, sql::Connection& connection, bool is_at_prompt = false);
   ~StatementWatcher();
 
   // Call this before printing anything.
@@ -25,6 +25,7 @@ class StatementWatcher {
 
   Run& run_;
   sql::Connection& connection_;
+  const bool is_at_prompt_;
   absl::Mutex mutex_;
   bool may_show_ ABSL_GUARDED_BY(mutex_);
   bool showing_ ABSL_GUARDED_BY(mutex_) = false;

@@ -90,6 +90,9 @@ struct IngestOptions {
   // Whether directories KEY=VALUE in the paths of `inputs` give partition values. Those inside an
   // input directory always give values.
   bool path_partitions = true;
+  std::optional<client::LockOptions> append_lock = {};  // as StreamOptions::lock
+
+  bool is_stream() const { return commit_rows != INT64_MAX || commit_interval.has_value(); }
 };
 
 }  // namespace skep::ingest

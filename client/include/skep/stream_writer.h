@@ -20,16 +20,24 @@ class RecordBatch;
 
 namespace skep::client {
 
+inline constexpr std::chrono::years kStreamLockWait{1};
+
 struct StreamOptions {
   // Transactions that share one delta, up to 1000. 0: as many as fit into `batch_age`, up to 100.
   int32_t batch_size = 0;
-  // A batch holds back overwrites, ALTER TABLE and the compaction of its rows, so it ends with the
-  // first commit or Idle call after this time.
+  // A batch holds back the compaction of its rows, so it ends with the first commit or Idle call
+  // after this time. It ends sooner if another writer waits for it.
   std::chrono::milliseconds batch_age{20'000};
   // Names the position that Commit stores, in the table property `_meta.ingest.SOURCE`.
   std::string source = {};
   std::string agent = {};  // as in BeginOptions
   std::optional<std::chrono::milliseconds> lease = std::nullopt;
+  // If unset, the writer waits for an overwrite or ALTER TABLE for kStreamLockWait, unless the
+  // session has another lock deadline than the default.
+  std::optional<LockOptions> lock = std::nullopt;
+  // Locked from the start; empty for the whole table. Other partitions are locked as rows come. If
+  // this is unset, a transaction that outgrows 64 MiB starts again, and locks the table.
+  std::optional<std::string> partition = std::nullopt;
 };
 
 // For StreamWriter::CommitEach.

@@ -32,6 +32,10 @@ struct LockTarget {
   std::string table;      // empty: the whole database
   std::string partition;  // empty: the whole table
   LockMode mode = LockMode::kSharedRead;
+  // kSharedWrite with this does not wait for kExclWrite with this. The first is for an insert that
+  // reads nothing of the table. The second is for a change of rows, whose later reads the commit
+  // does not check; a serializable transaction gets a plain lock instead.
+  bool appends_pass = false;
 };
 
 struct LockOptions {

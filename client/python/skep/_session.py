@@ -50,7 +50,7 @@ def connect(
         user: Shown to operators in the listings. The default is the login name.
         agent: Shown likewise. The default is the program's name.
         timeout: Seconds that a call to the server may take, with its retries.
-        lock_timeout: Seconds that a write waits for other writers.
+        lock_timeout: Seconds that a write waits for other writers. With the default, a stream waits for as long as it takes.
         tls_ca: Turns TLS on, and verifies the server. The default is $SKEP_TLS_CA.
         tls_cert: A client certificate. The default is $SKEP_TLS_CERT.
         tls_key: Its private key. The default is $SKEP_TLS_KEY.
@@ -144,8 +144,8 @@ class Session:
 
     def stream(self, table: str, *, source: str | None = None) -> StreamWriter:
         """Opens a writer for frequent small commits. With a `source`, each commit stores a position with its rows."""
-        converter = Converter(table, self.table(table).columns)
-        return StreamWriter(self._native.stream(table, source or ""), converter, source)
+        info = self.table(table)
+        return StreamWriter(self._native.stream(table, source or ""), Converter(table, info.columns), source, bool(info.partition_by))
 
     def create_table(
         self,

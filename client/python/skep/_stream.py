@@ -19,10 +19,11 @@ class StreamWriter:
     context manager, a writer without a source commits its last rows if the block succeeds.
     """
 
-    def __init__(self, native: _native.Stream, converter: Converter, source: str | None) -> None:
+    def __init__(self, native: _native.Stream, converter: Converter, source: str | None, is_partitioned: bool = False) -> None:
         self._native = native
         self._converter = converter
         self._source = source
+        self._is_partitioned = is_partitioned
         self._mutex = threading.RLock()  # the C++ writer takes one call at a time
         self._has_rows = False
 
@@ -45,7 +46,7 @@ class StreamWriter:
         count = 0
         with self._all_or_nothing():
             for batch in self._converter.batches(open_data(data)):
-                self._run(partial(self._native.insert, batch))
+                self._run(partial(self._native.insert, batch), may_lock=self._is_partitioned)
                 self._has_rows = True
                 count += len(batch)
         return count
@@ -70,7 +71,7 @@ class StreamWriter:
             self._native.abort()
 
     def idle(self) -> None:
-        """Call this about once a second while there are no rows, so that the writer does not hold back compaction."""
+        """Call this about once a second while there are no rows, so that the writer does not hold back others."""
         with self._mutex:
             self._native.idle()
 
@@ -79,10 +80,10 @@ class StreamWriter:
         self._has_rows = False
         self._native.close()
 
-    def _run(self, call: Callable[[], None]) -> None:
-        if self._has_rows:
+    def _run(self, call: Callable[[], None], *, may_lock: bool = False) -> None:
+        if self._has_rows and not may_lock:
             call()
-        else:  # the call begins a transaction and may wait for a lock
+        else:  # a call that begins a transaction, or writes to another partition, may wait for a lock
             interruptible(call, cancel=self.close)
 
     @contextlib.contextmanager

@@ -53,7 +53,7 @@ class Transaction:
         self._describe = describe
         self._read_only = read_only
         self._lock_wait_ms = lock_wait_ms
-        self._locked: set[tuple[str, LockMode]] = set()
+        self._locked: set[tuple[str, LockMode, bool]] = set()
         self._abort_called = False
         self.id: int = native.id()
 
@@ -92,10 +92,7 @@ class Transaction:
         Before the first read or write, this also moves the snapshot past their commits. Updates, deletes and merges
         lock by themselves; call this if a plain read comes before them. `exclusive` also excludes read locks.
         """
-        mode = LockMode.EXCLUSIVE if exclusive else LockMode.EXCL_WRITE
-        if (table, mode) not in self._locked:
-            self._wait(lambda: self._native.lock(table, mode, self._lock_wait_ms))
-            self._locked.add((table, mode))
+        self._lock(table, LockMode.EXCLUSIVE if exclusive else LockMode.EXCL_WRITE, appends_pass=False)
 
     def read(
         self,
@@ -113,14 +110,14 @@ class Transaction:
             columns: By default all, with the partition columns last.
             where: Conditions that must all hold.
             row_ids: Adds the column `row__id` for `update_rows` and `delete_rows`. Like SELECT FOR UPDATE, this locks
-                the table unless the transaction is read-only.
+                the table's rows unless the transaction is read-only.
             timestamps: "us" refuses values with nanoseconds, and "ns" those outside the years 1677 to 2262.
             as_of: Reads a past version instead, or the state at a time that has a time zone.
         """
         if row_ids and as_of is not None:
             raise invalid("past rows cannot be changed; leave out row_ids", field="row_ids")
         if row_ids and not self._read_only:
-            self.lock(table)
+            self._lock_rows(table, where)
         options = self._read_options(table, columns, where, row_ids, timestamps, as_of=as_of)
         return Rows(lambda: self._native.read(table, options, self._cache))
 
@@ -156,7 +153,7 @@ class Transaction:
 
     def delete(self, table: str, *, where: Sequence[Condition]) -> int:
         """Deletes the rows that meet all conditions and returns their number. `where=[]` deletes every row."""
-        self.lock(table)
+        self._lock_rows(table, where)
         return self._delete(table, self._matching(table, [], where))
 
     def delete_rows(self, table: str, rows: Data) -> int:
@@ -165,12 +162,12 @@ class Transaction:
         if len(given) == 0:
             return 0
         wanted = _row_ids.ids_of(given)
-        self.lock(table)
+        self._lock(table)
         return self._delete(table, [batch for batch, _ in self._find(table, [], wanted)])
 
     def update(self, table: str, values: Mapping[str, object], *, where: Sequence[Condition]) -> int:
         """Sets columns to constants in the rows that meet all conditions, and returns the number of rows."""
-        self.lock(table)
+        self._lock_rows(table, where)
         converter = self._converter(table)
         constants = {name: converter.column(name, to_array(value)) for name, value in values.items()}
         found = self._matching(table, self._other_columns(table, constants), where)
@@ -185,7 +182,7 @@ class Transaction:
         if len(given) == 0:
             return 0
         wanted = _row_ids.ids_of(given)
-        self.lock(table)
+        self._lock(table)
         converter = self._converter(table)
         names = [name for name in given.column_names if name != ROW_ID]
         new = pa.table({name: converter.column(name, given[name].combine_chunks()) for name in names})
@@ -204,11 +201,21 @@ class Transaction:
         """Merges rows into the table by the key columns `on`. An update sets the columns that `data` has."""
         action = choose("when_matched", when_matched, {member.name.lower(): member for member in Matched})
         rows = open_data(data).read_all()
-        self.lock(table)
+        self._lock(table)
         # In one piece, so that the converted rows have one schema.
         source = [self._converter(table).batch(batch) for batch in rows.combine_chunks().to_batches()]
         keys = as_list(on)
         return MergeResult(*self._wait(lambda: self._native.merge(table, source, keys, action, insert_unmatched)))
+
+    def _lock(self, table: str, mode: LockMode = LockMode.EXCL_WRITE, *, appends_pass: bool = True) -> None:
+        if (table, mode, appends_pass) not in self._locked:
+            self._wait(lambda: self._native.lock(table, mode, appends_pass, self._lock_wait_ms))
+            self._locked.add((table, mode, appends_pass))
+
+    def _lock_rows(self, table: str, where: Sequence[Condition]) -> None:
+        """The commit conflicts if the snapshot misses a row that this has waited for and that meets the conditions."""
+        self._lock(table)
+        self._native.check_missed_rows(table, self._read_options(table, None, where))
 
     def _abort_if_open(self) -> None:
         # A failure here must not hide the error that led here. The lease ends the transaction anyway.
@@ -265,7 +272,11 @@ class Transaction:
     def _find(self, table: str, columns: list[str], wanted: pa.Table) -> list[tuple[pa.RecordBatch, pa.Array]]:
         reader = self._native.read(table, self._read_options(table, None, ()), None)
         _row_ids.check_origin(table, reader, wanted)
-        read = functools.partial(self.read, table, columns=self._at_least_one(table, columns), row_ids=True)
+
+        def read(timestamps: TimeUnit) -> Rows:
+            options = self._read_options(table, self._at_least_one(table, columns), (), True, timestamps)
+            return Rows(lambda: self._native.read(table, options, self._cache))
+
         return _with_exact_timestamps(read, lambda rows: _row_ids.find(table, wanted, rows))
 
     @contextlib.contextmanager

@@ -1,6 +1,7 @@
 #include "client/session/transport/caller.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "client/session/transport/request_identity.h"
@@ -20,6 +21,7 @@ struct Caller::Operation {
   std::shared_ptr<Message> response;
   MonoTime deadline;
   Done done;
+  std::stop_token stop;
   int attempts = 0;
 };
 
@@ -27,13 +29,15 @@ void Caller::Start(const std::string& method,
                    std::shared_ptr<Message> request,
                    std::shared_ptr<Message> response,
                    MonoTime deadline,
-                   Done done) {
+                   Done done,
+                   std::stop_token stop) {
   auto operation = std::make_shared<Operation>();
   operation->method = method;
   operation->request = std::move(request);
   operation->response = std::move(response);
   operation->deadline = deadline;
   operation->done = std::move(done);
+  operation->stop = std::move(stop);
   GiveRequestId(*operation->request, ports_.random);
   // gRPC would refuse it at the other end, as a lack of resources that a retry may help.
   const size_t size = operation->request->ByteSizeLong();
@@ -68,6 +72,7 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
     operation->done(std::move(reply.status));
     return;
   }
+  if (operation->stop.stop_requested()) return operation->done(absl::CancelledError("interrupted"));
   // A refusal with a reason is the server's word that nothing was done.
   const bool refused = ReasonOf(reply.status) != ErrorReason::kUnspecified && !failover;
   if (reply.maybe_sent && !refused) MarkAsRepeat(*operation->request);
@@ -101,17 +106,32 @@ void Caller::Answered(std::shared_ptr<Operation> operation, TransportReply reply
 absl::Status Caller::Call(const std::string& method,
                           std::shared_ptr<Message> request,
                           std::shared_ptr<Message> response,
-                          MonoTime deadline) {
+                          MonoTime deadline,
+                          std::stop_token stop) {
   // Shared with the completion, which may still be notifying when the wait returns.
   struct Waiting {
     absl::Notification done;
     absl::Status status;
+    std::once_flag ended;
+
+    void End(absl::Status outcome) {
+      std::call_once(ended, [&] {
+        status = std::move(outcome);
+        done.Notify();
+      });
+    }
   };
   auto waiting = std::make_shared<Waiting>();
-  Start(method, std::move(request), std::move(response), deadline, [waiting](absl::Status status) {
-    waiting->status = std::move(status);
-    waiting->done.Notify();
-  });
+  // A session stream keeps its operations while it connects again, so no attempt may end for long.
+  const std::stop_callback on_stop(stop,
+                                   [&] { waiting->End(absl::CancelledError("interrupted")); });
+  Start(
+      method,
+      std::move(request),
+      std::move(response),
+      deadline,
+      [waiting](absl::Status status) { waiting->End(std::move(status)); },
+      std::move(stop));
   ports_.blocker.Wait(waiting->done);
   return waiting->status;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <stop_token>
 #include <string>
 
 #include <absl/functional/any_invocable.h>
@@ -40,23 +41,31 @@ class Caller {
   using Done = absl::AnyInvocable<void(absl::Status)>;
   // Ends by `deadline`: with the outcome, or with the last refusal, or with DEADLINE_EXCEEDED.
   // `done` runs once, on the transport's or the executor's thread. Gives `request` a request id if
-  // its type has one and it is empty.
+  // its type has one and it is empty. After a stop request, it ends with CANCELLED instead of
+  // trying again.
   void Start(const std::string& method,
              std::shared_ptr<google::protobuf::Message> request,
              std::shared_ptr<google::protobuf::Message> response,
              MonoTime deadline,
-             Done done);
+             Done done,
+             std::stop_token stop = {});
 
   // The same, waiting. Never on a thread that the transport or the executor needs.
   absl::Status Call(const std::string& method,
                     std::shared_ptr<google::protobuf::Message> request,
                     std::shared_ptr<google::protobuf::Message> response,
-                    MonoTime deadline);
+                    MonoTime deadline,
+                    std::stop_token stop = {});
   template <class Request>
-  absl::StatusOr<typename Rpc<Request>::Response> Call(Request request, MonoTime deadline) {
+  absl::StatusOr<typename Rpc<Request>::Response> Call(Request request,
+                                                       MonoTime deadline,
+                                                       std::stop_token stop = {}) {
     auto response = std::make_shared<typename Rpc<Request>::Response>();
-    absl::Status status = Call(
-        Rpc<Request>::kMethod, std::make_shared<Request>(std::move(request)), response, deadline);
+    absl::Status status = Call(Rpc<Request>::kMethod,
+                               std::make_shared<Request>(std::move(request)),
+                               response,
+                               deadline,
+                               std::move(stop));
     if (!status.ok()) return status;
     return std::move(*response);
   }

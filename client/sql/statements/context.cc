@@ -51,6 +51,8 @@ const client::TableInfo* Context::FindTemporary(const TableName& name) const {
 absl::StatusOr<std::shared_ptr<client::TransactionCore>> Context::CoreOf(
     const client::TableInfo& table) const {
   if (table.temporary) return transactions.temporary().tables();
+  if (other_snapshot.second != nullptr && other_snapshot.first == table.name)
+    return other_snapshot.second;
   SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, transactions.ForReading());
   return transaction->core();
 }
@@ -66,7 +68,15 @@ absl::StatusOr<client::TableInfo> Context::FinishWithTable(const Name& name) {
 
 absl::Status Context::At(size_t offset, const absl::Status& error) const {
   if (ReasonOf(error) == ErrorReason::kUnspecified) return error;
-  return parser.ErrorAt(offset, MessageOf(error), ReasonOf(error));
+  absl::Status placed = parser.ErrorAt(offset, MessageOf(error), ReasonOf(error));
+  if (ReasonOf(error) != ErrorReason::kAlreadyExists) return placed;
+  ErrorMetadata metadata = MetadataOf(placed);
+  metadata.merge(MetadataOf(error));  // which names what exists
+  absl::Status named = MakeError(ReasonOf(placed), MessageOf(placed), metadata);
+  placed.ForEachPayload([&](absl::string_view type, const absl::Cord& payload) {
+    if (!named.GetPayload(type)) named.SetPayload(type, payload);
+  });
+  return named;
 }
 
 absl::Status Context::CheckDatabase(const std::string& database, size_t offset) const {

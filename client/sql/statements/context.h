@@ -1,8 +1,10 @@
 #pragma once
 
 #include <atomic>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -28,9 +30,11 @@ struct Context {
   const std::atomic<bool>& interrupted;
   const ResultSink& sink;
   Parser parser;
-  std::string message = {};     // for the user, if the statement succeeds
+  std::string message = {};                  // for the user, if the statement succeeds
   std::optional<int64_t> changed_rows = {};  // see client::SqlResult
-  bool wrote_external = false;  // so the statement cannot be run again
+  bool wrote_external = false;               // so the statement cannot be run again
+  // If set, that table is read through this transaction instead.
+  std::pair<TableName, std::shared_ptr<client::TransactionCore>> other_snapshot = {};
   // What current_timestamp returns throughout the statement.
   const Timestamp now = environment.clock.Now();
 

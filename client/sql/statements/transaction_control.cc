@@ -10,6 +10,7 @@ namespace skep::sql {
 absl::Status TransactionControl::BeginBlock(client::BeginOptions options) {
   options.keep_all_pinned = true;
   SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin(options));
+  after_commit_.clear();
   only_reads_ = false;
   serializable_ = options.isolation == client::Isolation::kSerializable;
   in_block_ = true;
@@ -19,9 +20,15 @@ absl::Status TransactionControl::BeginBlock(client::BeginOptions options) {
 absl::Status TransactionControl::CommitBlock() {
   const bool was_failed = failed();
   in_block_ = false;
-  if (!was_failed) return EndStatement();
-  return MakeError(ErrorReason::kTxnAborted,
-                   "nothing was committed: the transaction was rolled back after an error");
+  const auto changes = std::exchange(after_commit_, {});
+  if (was_failed) {
+    return MakeError(ErrorReason::kTxnAborted,
+                     "nothing was committed: the transaction was rolled back after an error");
+  }
+  absl::Status status = EndStatement();
+  if (!status.ok()) return status;
+  for (const auto& change : changes) status.Update(change());
+  return status;
 }
 
 absl::Status TransactionControl::RollbackBlock() {

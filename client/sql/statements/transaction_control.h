@@ -25,6 +25,10 @@ class TransactionControl {
   absl::Status BeginBlock(client::BeginOptions options);
   absl::Status CommitBlock();
   absl::Status RollbackBlock();
+  // For a change that no transaction of the server covers. A rollback drops it.
+  void AfterCommit(std::function<absl::Status()> change) {
+    after_commit_.push_back(std::move(change));
+  }
   bool in_block() const { return in_block_; }
   bool serializable() const { return in_block_ && serializable_; }
   // The block's transaction has been aborted.
@@ -59,6 +63,7 @@ class TransactionControl {
   const Environment& environment_;
   std::unique_ptr<client::Transaction> transaction_;
   TemporaryTables temporary_;
+  std::vector<std::function<absl::Status()>> after_commit_;
   bool in_block_ = false;
   bool serializable_ = false;
   bool pins_all_ = false;

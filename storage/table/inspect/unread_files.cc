@@ -18,8 +18,13 @@ constexpr int kMaxSearchDepth = 16;
 absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
                                 const std::string& dir,
                                 const fs::DirEntry& entry,
-                                int depth) {
+                                int depth,
+                                const IsPending& is_pending) {
   const bool is_directory = entry.kind == fs::EntryKind::kDirectory;
+  if (is_directory && is_pending) {
+    const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
+    if (name && is_pending(*name)) return false;
+  }
   if (is_directory ? acid::IsMarkerDirectory(entry.name) : acid::IsMarkerFile(entry.name)) {
     return false;
   }
@@ -37,7 +42,7 @@ absl::StatusOr<bool> HasContent(fs::FileSystem& fs,
   const auto is_marker = [&](const fs::DirEntry& child) { return IsDropMarker(fs, path, child); };
   if (std::ranges::any_of(children, is_marker)) return false;
   for (const fs::DirEntry& child : children) {
-    absl::StatusOr<bool> found = HasContent(fs, path, child, depth + 1);
+    absl::StatusOr<bool> found = HasContent(fs, path, child, depth + 1, is_pending);
     if (!found.ok() || *found) return found;
   }
   return false;
@@ -113,8 +118,9 @@ bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry
 
 absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
                                  const std::string& dir,
-                                 const fs::DirEntry& entry) {
-  absl::StatusOr<bool> found = HasContent(fs, dir, entry, 0);
+                                 const fs::DirEntry& entry,
+                                 const IsPending& is_pending) {
+  absl::StatusOr<bool> found = HasContent(fs, dir, entry, 0, is_pending);
   // Hive's staging directories are private to the user who runs the query.
   if (ReasonOf(found.status()) == ErrorReason::kStorageUnreadable) return true;
   return found;
@@ -151,7 +157,10 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
 }
 
 absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
-    fs::FileSystem& fs, const std::string& table_dir, const std::vector<std::string>& partitions) {
+    fs::FileSystem& fs,
+    const std::string& table_dir,
+    const std::vector<std::string>& partitions,
+    const IsPending& is_pending) {
   std::vector<UnreadFile> found;
   std::set<std::string> leaves;
   std::set<std::string> levels = {table_dir};
@@ -167,7 +176,7 @@ absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
     for (const fs::DirEntry& entry : entries) {
       const std::string path = fs::JoinPath(dir, entry.name);
       if (leaves.contains(path) || levels.contains(path)) continue;
-      SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry));
+      SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, entry, is_pending));
       if (data) {
         found.push_back({.path = path,
                          .reason = "is outside the table's partitions",

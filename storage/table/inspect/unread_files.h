@@ -3,6 +3,7 @@
 // Finds the files under a table that scans skip although they may hold data. Known markers, and
 // hidden names without any content, are not reported.
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -37,11 +38,15 @@ absl::StatusOr<bool> HasAcidDirectory(fs::FileSystem& fs,
 // True if `entry` of `dir` is the empty base that dropping a partition writes.
 bool IsDropMarker(fs::FileSystem& fs, const std::string& dir, const fs::DirEntry& entry);
 
+// Chooses bases and deltas that do not count as data.
+using IsPending = std::function<bool(const acid::AcidDirName&)>;
+
 // True if `entry` of `dir` is or contains a non-empty file other than a marker, or if permissions
 // make it impossible to tell.
 absl::StatusOr<bool> MayHoldData(fs::FileSystem& fs,
                                  const std::string& dir,
-                                 const fs::DirEntry& entry);
+                                 const fs::DirEntry& entry,
+                                 const IsPending& is_pending = nullptr);
 
 // Searches the table or partition directory `dir`, and the base and deltas chosen by `selection`.
 absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
@@ -56,6 +61,9 @@ inline constexpr char kAdviceOnOutsideFiles[] =
 // Searches the levels above the leaf `partitions` of a table. An unpartitioned table has one
 // partition with an empty name, and nothing outside it.
 absl::StatusOr<std::vector<UnreadFile>> FindFilesOutsidePartitions(
-    fs::FileSystem& fs, const std::string& table_dir, const std::vector<std::string>& partitions);
+    fs::FileSystem& fs,
+    const std::string& table_dir,
+    const std::vector<std::string>& partitions,
+    const IsPending& is_pending = nullptr);
 
 }  // namespace skep::table

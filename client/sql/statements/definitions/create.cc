@@ -167,9 +167,10 @@ absl::Status CheckUnused(Context& context, const Name& name, const std::string& 
   const TableName full = context.Qualify(name);
   SKEP_ASSIGN_OR_RETURN(const auto existing, LookUpTable(context, full));
   if (existing)
-    return context.parser.ErrorAt(name.offset,
-                                  full.ToString() + " was created meanwhile; choose another name",
-                                  ErrorReason::kAlreadyExists);
+    return context.At(name.offset,
+                      MakeError(ErrorReason::kAlreadyExists,
+                                full.ToString() + " was created meanwhile; choose another name",
+                                {{"name", full.ToString()}}));
   return CheckEmpty(context, name, location);
 }
 
@@ -282,6 +283,27 @@ absl::StatusOr<std::optional<client::TableDescription>> LookUpTable(const Contex
   return *std::move(table);
 }
 
+absl::Status CreateUnlessAnotherDoes(Context& context,
+                                     const TableName& name,
+                                     const std::function<absl::Status()>& create) {
+  Clock& clock = context.environment.clock;
+  const MonoTime until = clock.MonoNow() + context.environment.lock.wait;
+  while (true) {
+    absl::Status status = create();
+    // The other's files may have reached the directory of an external table.
+    const bool is_taken = ReasonOf(status) == ErrorReason::kAlreadyExists &&
+                          MetadataOf(status)["name"] == name.ToString();
+    if (!is_taken && ReasonOf(status) != ErrorReason::kLocationNotAllowed) return status;
+    context.transactions.Fail();
+    SKEP_ASSIGN_OR_RETURN(const auto existing, LookUpTable(context, name));
+    if (existing) break;
+    if (!is_taken || context.interrupted || clock.MonoNow() >= until) return status;
+    clock.SleepFor(std::chrono::milliseconds(100));
+  }
+  context.message = name.ToString() + " exists already";
+  return absl::OkStatus();
+}
+
 absl::Status SetColumns(const Context& context,
                         size_t offset,
                         std::vector<Column> columns,
@@ -360,9 +382,12 @@ absl::Status CreateTable(Context& context) {
     context.message = full.ToString() + " exists already";
     return absl::OkStatus();
   }
-  if (query) return CreateAsSelect(context, std::move(wanted), *query);
   if (original) SKEP_RETURN_IF_ERROR(CopyDefinition(context, *original, &definition));
-  return Create(context, wanted);
+  const auto create = [&] {
+    return query ? CreateAsSelect(context, wanted, *query) : Create(context, wanted);
+  };
+  return if_not_exists && !wanted.temporary ? CreateUnlessAnotherDoes(context, full, create)
+                                            : create();
 }
 
 }  // namespace skep::sql

@@ -13,6 +13,12 @@ namespace skep::sql {
 absl::StatusOr<std::optional<client::TableDescription>> LookUpTable(const Context& context,
                                                                     const TableName& name);
 
+// For IF NOT EXISTS. Runs `create`, but succeeds too if another statement creates the table at the
+// same time, which it waits for.
+absl::Status CreateUnlessAnotherDoes(Context& context,
+                                     const TableName& name,
+                                     const std::function<absl::Status()>& create);
+
 // Gives `definition` the columns of a query. Partition columns go last.
 absl::Status SetColumns(const Context& context,
                         size_t offset,

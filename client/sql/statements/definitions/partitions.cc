@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "client/session/definitions.h"
 #include "client/session/table_alteration.h"
 #include "client/sql/statements/external/external_partitions.h"
 #include "client/sql/statements/statements.h"
@@ -10,10 +11,12 @@
 #include "client/sql/statements/writes/table_output.h"
 #include "client/sql/statements/writes/write_locks.h"
 #include "client/table/iceberg_table.h"
+#include "client/table/row_locks.h"
 #include "client/table/unfinished_writes.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/model/known_properties.h"
 #include "storage/table/inspect/unread_files.h"
 
@@ -153,7 +156,15 @@ absl::Status Repair(Context& context, const Name& name, Repairs repairs) {
   SKEP_RETURN_IF_ERROR(CheckOneDirectoryEach(table, difference.unlisted));
   context.message = "added " + Counted(std::ssize(difference.unlisted), "partition") +
                     ", dropped " + std::to_string(difference.missing.size());
-  return SetExternalPartitions(context, table, difference.unlisted, difference.missing);
+  if (!context.transactions.in_block())
+    return SetExternalPartitions(context, table, difference.unlisted, difference.missing);
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, difference.unlisted));
+  context.transactions.AfterCommit([&session = context.session(), name = table.name, difference] {
+    return Annotate(
+        client::ChangePartitions(session, name, difference.unlisted, difference.missing),
+        "the transaction is committed, but run MSCK on " + name.ToString() + " again");
+  });
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<StoredPartition>> MatchExisting(Context& context,
@@ -214,7 +225,10 @@ absl::Status DropPartitions(Context& context, const Name& name) {
   const bool purge = context.parser.Try("PURGE");
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, FinishAlter(context, name));
   SKEP_RETURN_IF_ERROR(context.At(name.offset, client::RefuseToChangeForeign(table)));
-  SKEP_ASSIGN_OR_RETURN(table, LockTable(context, {name, true}));
+  auto locked = Transformed(clauses, &PartitionClause::terms);
+  if (!IsTransactional(table.kind) || locked.size() > client::kMaxPartitionLocks)
+    locked = {PartitionTerms()};
+  SKEP_ASSIGN_OR_RETURN(table, LockSelected(context, name, locked));
   std::map<std::string, StoredPartition> by_name;
   for (const PartitionClause& clause : clauses) {
     SKEP_ASSIGN_OR_RETURN(const auto matching, context.MatchStoredPartitions(table, clause.terms));

@@ -136,7 +136,14 @@ absl::Status CreateOrReplace(Context& context, bool replace) {
   if (former && replace) return ReplaceDefinition(context, name, *former, spec);
   if (former && if_not_exists) return CheckPlainView(context, name, *former);
   context.message = "created " + spec.name.ToString();
-  return context.At(name.offset, context.session().CreateTable(spec).status());
+  const auto create = [&] {
+    return context.At(name.offset, context.session().CreateTable(spec).status());
+  };
+  if (if_not_exists) return CreateUnlessAnotherDoes(context, spec.name, create);
+  absl::Status status = create();
+  if (!replace || ReasonOf(status) != ErrorReason::kAlreadyExists) return status;
+  SKEP_ASSIGN_OR_RETURN(const auto other, LookUpTable(context, spec.name));
+  return other ? ReplaceDefinition(context, name, *other, spec) : status;
 }
 
 absl::StatusOr<client::TableDescription> FinishWithPlainView(Context& context, const Name& name) {
@@ -183,9 +190,9 @@ absl::Status DropPlainView(Context& context) {
     return context.NothingToDrop(full.ToString(), if_exists);
   SKEP_RETURN_IF_ERROR(CheckPlainView(context, name, *view));
   context.message = "dropped " + full.ToString();
-  return context.WithLock([&](const client::LockOptions& lock) {
-    return context.session().DropTable(full, {.lock = lock});
-  });
+  SKEP_ASSIGN_OR_RETURN(client::Transaction * transaction, context.transactions.ForWriting());
+  return context.transactions.WaitForLocks(
+      [&](const client::LockOptions& lock) { return transaction->DropTable(full, lock); });
 }
 
 absl::Status ShowPlainViews(Context& context) {

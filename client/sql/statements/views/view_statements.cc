@@ -129,8 +129,10 @@ absl::Status CreateView(Context& context) {
       return parser.ErrorAt(name.offset, "the view has no column `" + column + "` to sort by");
   }
   const auto build = [&](const client::TableInfo& table) { return RebuildView(context, table); };
-  return CreateAndFill(
-      context, {.name = name, .definition = std::move(definition), .view = std::move(view)}, build);
+  const auto create = [&] {
+    return CreateAndFill(context, {.name = name, .definition = definition, .view = view}, build);
+  };
+  return if_not_exists ? CreateUnlessAnotherDoes(context, full, create) : create();
 }
 
 absl::Status AlterView(Context& context) {

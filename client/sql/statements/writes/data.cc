@@ -12,6 +12,7 @@
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/statements/views/view_choice.h"
+#include "client/sql/statements/writes/missed_writes.h"
 #include "client/sql/statements/writes/write_locks.h"
 #include "client/sql/translate/intervals.h"
 #include "storage/base/counted.h"
@@ -52,38 +53,16 @@ absl::StatusOr<client::TableInfo> DirectoryAsTable(const Context& context,
                             .properties = directory.RegistryProperties()}};
 }
 
-// An insert may read its own table to add what is missing, while another does the same. This must
-// come before the scans are planned.
-void RequireCurrentTargets(Context& context,
-                           const std::vector<Insert>& inserts,
-                           const Translator& translator) {
-  for (const TableScan& scan : translator.scans()) {
-    const auto adds_to_it = [&](const Insert& insert) {
-      return !insert.overwrite && !insert.directory &&
-             context.Qualify(insert.table) == scan.table.name;
-    };
-    if (scan.as_of || scan.changes || std::ranges::none_of(inserts, adds_to_it)) continue;
-    // Planning the scan reports the error.
-    if (const auto core = context.CoreOf(scan.table); core.ok())
-      (*core)->RequireCurrentRows(scan.table.name);
-  }
-}
-
 absl::StatusOr<std::vector<Plan>> PlanInserts(Context& context,
                                               const std::vector<Insert>& inserts,
                                               SharedRows& shared) {
   TranslateOptions options = context.DefaultOptions();
   if (inserts.size() > 1) {
     options.store = [&](const Translator& of, const Relation& rows, const std::string& name) {
-      RequireCurrentTargets(context, inserts, of);
       return shared.Add(of, rows, name);
     };
   }
   Translator translator(context.engine, context.parser.text(), std::move(options));
-  const auto prepare = [&](const Relation& rows) {
-    RequireCurrentTargets(context, inserts, translator);
-    return Prepare(context, translator, rows);
-  };
   std::vector<Plan> plans;
   std::set<std::pair<std::string, std::string>> filled;  // tables and static partitions
   for (const Insert& insert : inserts) {
@@ -93,7 +72,8 @@ absl::StatusOr<std::vector<Plan>> PlanInserts(Context& context,
     }
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(insert.table));
     SKEP_RETURN_IF_ERROR(CheckWritable(context, insert.table, table));
-    SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), prepare(translator.TranslateInsert(insert, table)));
+    SKEP_ASSIGN_OR_RETURN(plans.emplace_back(),
+                          Prepare(context, translator, translator.TranslateInsert(insert, table)));
     if (inserts.size() == 1) continue;
     SKEP_ASSIGN_OR_RETURN(const auto partition, context.NamePartition(table, insert.partition));
     if (partition && !filled.emplace(table.name.ToString(), *partition).second && insert.overwrite)
@@ -150,13 +130,6 @@ absl::StatusOr<std::string> RunChange(Context& context, const Change& change, co
   return JoinText(parts, ", ");
 }
 
-// An INSERT INTO that is its own transaction.
-bool IsLoneInsert(const Context& context, const DataStatement& statement) {
-  const auto* inserts = std::get_if<std::vector<Insert>>(&statement);
-  return inserts != nullptr && inserts->size() == 1 && !inserts->front().overwrite &&
-         !inserts->front().directory && !context.transactions.in_block();
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<Plan>> PlanAll(Context& context,
@@ -195,7 +168,9 @@ absl::Status ExecuteDataStatement(Context& context) {
   // A statement that is its own transaction starts again if its snapshot has become outdated.
   constexpr int kMaxAttempts = 5;
   for (int attempt = 1; true; ++attempt) {
-    absl::Status status = LockForWriting(context, written);
+    const auto locks = LockForWriting(context, written);
+    absl::Status status =
+        locks.ok() ? CheckMissedWrites(context, statement, *locks) : locks.status();
     if (status.ok()) status = PlanAndRun(context, statement);
     if (status.ok()) status = context.transactions.EndStatement();
     const ErrorReason reason = ReasonOf(status);
@@ -206,9 +181,8 @@ absl::Status ExecuteDataStatement(Context& context) {
       return status;
     context.transactions.Fail();
     if (reason == ErrorReason::kSnapshotTooOld) context.transactions.set_pins_all(true);
-    // With the table to itself, it cannot lose again.
-    if (reason == ErrorReason::kWriteConflict && IsLoneInsert(context, statement))
-      written[0] = {.table = written[0].table, .changes_rows = true};
+    // It has written to a partition that it had not locked in time.
+    for (Written& one : written) one.whole_table |= reason == ErrorReason::kWriteConflict;
     context.message.clear();
     context.changed_rows.reset();
   }

@@ -15,7 +15,7 @@ absl::Status Truncate(Context& context) {
   const Name name = parser.TakeName();
   const std::vector<PartitionTerm> terms = parser.TakePartitionFilter();
   const bool force = parser.Try("FORCE");
-  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockTable(context, {name, true, terms}));
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, LockSelected(context, name, {terms}));
   if (table.kind == TableKind::kExternal && !OwnsFiles(table) && !force) {
     return parser.ErrorAt(name.offset,
                           table.name.ToString() +
@@ -23,7 +23,7 @@ absl::Status Truncate(Context& context) {
                           ErrorReason::kOperationNotAllowed);
   }
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
-  core->RequireCurrentRows(table.name);
+  if (context.transactions.in_block()) core->RequireCurrentRows(table.name);
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> partitions,
                         context.MatchPartitions(table, terms));
   if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);

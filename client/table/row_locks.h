@@ -1,0 +1,35 @@
+#pragma once
+
+// The locks of statements that change rows, and what makes up for the appends that they miss.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <absl/status/status.h>
+
+#include "client/session/transaction_core.h"
+#include "skep/rows.h"
+#include "skep/transaction.h"
+
+namespace skep::client {
+
+// A write to more partitions locks their table.
+inline constexpr size_t kMaxPartitionLocks = 1'000;
+
+// An empty `partition` is the whole table.
+inline LockTarget RowChangeLock(const TableName& table, const std::string& partition = "") {
+  return {table.database, table.table, partition, LockMode::kExclWrite, /*appends_pass=*/true};
+}
+
+// A term of a TransactionCore::Digest.
+uint64_t HashOfRowId(int64_t write_id, int64_t bucket, int64_t row);
+
+// TransactionCore::CheckMissedWrites for a statement that changes the rows that meet `where`.
+absl::Status CheckMissedRows(const std::shared_ptr<TransactionCore>& core,
+                             const TableName& table,
+                             const std::vector<Condition>& where);
+
+}  // namespace skep::client
