@@ -57,6 +57,20 @@ class Writes(SparkTest):
         self.sql(f"INSERT OVERWRITE {table} VALUES (1, 3, ''), (2, 3, 'A'), (3, 3, NULL), (4, 3, '__HIVE_DEFAULT_PARTITION__')")
         self.assert_both_read(table, [(1, 3, None), (2, 3, "A"), (3, 3, None), (4, 3, None)])
 
+    def test_an_insert_runs_beside_an_update(self):
+        table = self.table("(k int)", "INSERT INTO $ VALUES (1)")
+        self.spark.udf.register("held", gate(directory := self.home / "gate_of_update"), "int")
+        with ThreadPoolExecutor() as pool:
+            update = pool.submit(self.sql, f"UPDATE {table} SET k = held(k) + 10")
+            try:
+                wait_for(lambda: (directory / "arrived").exists() or update.done(), "a task")
+                self.sql(f"INSERT INTO {table} VALUES (2)")
+                self.ctl("sql", f"INSERT INTO {table} VALUES (3)")
+            finally:
+                (directory / "go").touch()
+            update.result()
+        self.assert_both_read(table, [(2,), (3,), (11,)])
+
     def test_a_static_overwrite_locks_only_its_partition(self):
         table = self.table("(k int) PARTITIONED BY (p string, c char(2))", "INSERT INTO $ VALUES (0, 'a:b', 'x')")
         overwrite = f"INSERT OVERWRITE {table} PARTITION (p = '{{}}', c = 'x') SELECT {{}}".format
@@ -327,7 +341,10 @@ class Catalog(SparkTest):
         tables = [self.new_name() for _ in range(5)]
         with ThreadPoolExecutor(3) as pool:
             list(pool.map(self.sql, [f"CREATE TABLE IF NOT EXISTS {table} (k int) USING acid" for table in tables for _ in range(3)]))
+            filled = self.new_name()
+            list(pool.map(self.sql, [f"CREATE TABLE IF NOT EXISTS {filled} USING acid AS SELECT 1 k"] * 3))
         self.assertTrue(all(map(self.spark.catalog.tableExists, tables)))
+        self.assert_both_read(filled, [(1,)])
 
     def test_a_listing_is_complete_or_refused(self):
         table = self.table("(k int)")

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,6 +18,7 @@ import skep.spark.rpc.SkepException;
 import skep.spark.rpc.Transaction;
 import skep.spark.table.Definition;
 import skep.spark.table.Storage;
+import skep.spark.write.RunningStatement;
 import skep.v1.LockOuterClass.LockKind;
 import skep.v1.TableOuterClass.Table;
 import skep.v1.TableOuterClass.TableKind;
@@ -178,13 +180,18 @@ final class ServerCatalog {
     connection.call(DropDatabaseRequest.newBuilder().setName(name), DropDatabaseResponse.parser());
   }
 
-  /** IF NOT EXISTS catches only Spark's own exception. */
   Definition create(Identifier name, CreateTableRequest.Builder request) throws TableAlreadyExistsException {
-    for (int attempt = 1; ; attempt++) {
+    return create(name, () -> new Definition(connection.call(request, CreateTableResponse.parser()).getTable()));
+  }
+
+  /** IF NOT EXISTS waits for another creation as for a lock, and catches only Spark's own exception. */
+  <T> T create(Identifier name, Supplier<T> creation) throws TableAlreadyExistsException {
+    long attempts = CREATE_ATTEMPTS + (RunningStatement.saysIfNotExists() ? 5L * connection.lockTimeoutSeconds() : 0);
+    for (long attempt = 1; ; attempt++) {
       try {
-        return new Definition(connection.call(request, CreateTableResponse.parser()).getTable());
+        return creation.get();
       } catch (SkepException e) {
-        if (!e.is("ALREADY_EXISTS") || attempt == CREATE_ATTEMPTS) {
+        if (!e.is("ALREADY_EXISTS") || attempt == attempts) {
           throw e;
         } else if (findAny(name).isPresent()) {
           throw new TableAlreadyExistsException(name);

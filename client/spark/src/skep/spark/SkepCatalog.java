@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
@@ -23,6 +24,7 @@ import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.catalog.V1Table;
 import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.execution.datasources.noop.NoopTable$;
 import org.apache.spark.sql.types.StructType;
 import skep.spark.plan.Caller;
 import skep.spark.plan.Plans;
@@ -32,6 +34,7 @@ import skep.spark.scan.ChangesTable;
 import skep.spark.scan.HistoryTable;
 import skep.spark.table.Definition;
 import skep.spark.table.Times;
+import skep.spark.write.RunningStatement;
 import skep.v1.History.HistoryPoint;
 import skep.v1.TableServiceOuterClass.CreateTableRequest;
 import skep.v1.TableServiceOuterClass.ListDatabasesResponse;
@@ -189,7 +192,13 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
       CreateTableRequest.Builder request = TableRequests.create(name, columns, partitioning, properties);
       Partitioning.keepSpelling(partitioning, request);
       shareWithServer(name.namespace());
-      return new CreatedTable(connection, Transaction.forWriting(connection), request, columns);
+      Supplier<StagedTable> creation = () -> new CreatedTable(connection, Transaction.forWriting(connection), request, columns);
+      try {
+        return RunningStatement.saysIfNotExists() ? server.create(name, creation) : creation.get();
+      } catch (TableAlreadyExistsException e) {
+        // Spark has looked for the table already, and would not catch this. Its own no-op table drops the rows.
+        return new OtherStagedTable(NoopTable$.MODULE$, () -> {});
+      }
     }
     Table created = session.createTable(name, columns, partitioning, properties);
     return created == null ? null : new OtherStagedTable(created, () -> session.dropTable(name));

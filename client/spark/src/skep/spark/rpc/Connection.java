@@ -68,7 +68,7 @@ public final class Connection {
     return SHARED.computeIfAbsent(new HashMap<>(options), key -> new Connection("spark.sql.catalog." + catalog + ".", key));
   }
 
-  long lockTimeoutSeconds() {
+  public long lockTimeoutSeconds() {
     return lockTimeoutSeconds;
   }
 

@@ -9,6 +9,8 @@ import org.apache.spark.sql.catalyst.expressions.Alias;
 import org.apache.spark.sql.catalyst.expressions.Cast;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.Literal;
+import org.apache.spark.sql.catalyst.plans.logical.CreateTable;
+import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
 import org.apache.spark.sql.catalyst.plans.logical.OverwritePartitionsDynamic;
@@ -42,6 +44,13 @@ public final class RunningStatement {
       throw SkepException.notSupported("the statement writes " + table + " and reads it from Spark's cache, which may lack "
           + "newer commits; use UNCACHE TABLE or unpersist(), or read a fixed version with VERSION AS OF");
     }
+  }
+
+  public static boolean saysIfNotExists() {
+    return Plans.running().map(QueryExecution::analyzed)
+        .filter(plan -> Plans.nodes(plan, CreateTable.class).anyMatch(CreateTable::ignoreIfExists)
+            || Plans.nodes(plan, CreateTableAsSelect.class).anyMatch(CreateTableAsSelect::ignoreIfExists))
+        .isPresent();
   }
 
   /** Whether it is writeTo().overwrite() or REPLACE WHERE, for which Spark has no dynamic mode. */

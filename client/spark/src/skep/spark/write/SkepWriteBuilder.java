@@ -103,13 +103,15 @@ public final class SkepWriteBuilder implements DeltaWriteBuilder, SupportsOverwr
     return table.lock(kind)
         .mergeResource(LockResource.newBuilder().setPartition(partition).build())
         .setOperation(operation)
+        .setAppendsPass(operation != WriteOperation.WRITE_OPERATION_OVERWRITE)
         .setDynamicPartitions(table.keys().nonEmpty() && partition.isEmpty())
         .build();
   }
 
   /** Commits without running a job. */
   public void writeNoRows() {
-    new WriteJob(this, () -> Transaction.withLock(connection, lock(LockKind.LOCK_KIND_EXCL_WRITE))).runWithoutTasks();
+    LockComponent lock = lock(LockKind.LOCK_KIND_EXCL_WRITE).toBuilder().clearAppendsPass().build();
+    new WriteJob(this, () -> Transaction.withLock(connection, lock)).runWithoutTasks();
   }
 
   void writeNoRows(Function<Transaction, List<String>> partitions) {
