@@ -1,5 +1,7 @@
 """Two writers of one table give the result of running one after the other, or a conflict that changes nothing.
 
+They wait for each other as the table in docs/concurrency.md says.
+
 With SKEP_TEST_ALL_SEEDS=1, every pair of statements runs on every kind of table, and upserts in every pair of clients.
 """
 
@@ -7,9 +9,11 @@ import functools
 import itertools
 import os
 import random
+import re
 import threading
 import warnings
 from concurrent.futures import Future, ThreadPoolExecutor, wait
+from pathlib import Path
 from typing import NamedTuple
 
 import skep
@@ -40,16 +44,34 @@ def all_races(rng):
                 yield Race(first, rng.choice(ways), second, rng.choice(ways_of(second)), partitioned, empty, commits)
 
 
-def exclude_each_other(one, other):
-    modes = {one.mode, other.mode}
-    overlap = one.partition == other.partition or "" in (one.partition, other.partition)
-    return overlap and "excl_write" in modes and "shared_read" not in modes
+def read_waits():
+    """Returns the pairs (first, second) of categories in which the second waits."""
+    text = (Path(__file__).parents[2] / "docs/concurrency.md").read_text()
+    header, _, *rows = ([cell.split()[-1] for cell in line.strip("|").split("|")] for line in re.search(r"(\|.*\n)+", text)[0].splitlines())
+    return {(first, row[0]) for row in rows for first, cell in zip(header[1:], row[1:], strict=True) if cell == "waits"}
+
+
+WAITS = read_waits()
+
+
+def must_wait(race):
+    """Returns None where the manual leaves it open."""
+    first, second = race.first, race.second
+    if any(way.startswith("engine") for way in (race.first_way, race.second_way)):
+        return None if "change" in (first.category, second.category) else "overwrite" in (first.category, second.category)
+    if (first.category, second.category) not in WAITS:
+        return False
+    locked = [first.locked_partitions(race.first_way), second.locked_partitions(race.second_way)]
+    if race.partitioned and None not in locked and not locked[0] & locked[1]:
+        return False
+    lists_partitions = any(one.kind in ("update", "delete", "drop") and len(one.partitions) > 1 for one in (first, second))
+    return None if race.partitioned and lists_partitions else True
 
 
 class WriteOrderTest(PackageTest):
     def setUp(self):
         self.enterContext(warnings.catch_warnings())
-        warnings.filterwarnings("ignore", ".*outside the table's partitions")  # the other writer's new one
+        warnings.simplefilter("error", skep.UnreadFileWarning)
         self.client = Client(self.env["SKEP_ENDPOINT"])
         self.addCleanup(self.client.channel.close)
         # A thread keeps its SQL connection, which is slow to open.
@@ -94,23 +116,24 @@ class WriteOrderTest(PackageTest):
             if not WAYS[race.first_way].can_hold:  # then both wait in the queue
                 gate.lock(target.table)
             try:
-                first, first_locks = self.start(0, target, race.first_way, race.first, decision.result)
+                first, _ = self.start(0, target, race.first_way, race.first, decision.result)
                 second, second_locks = self.start(1, target, race.second_way, race.second)
-                if not any(lock.state == "waiting" for lock in second_locks):
+                is_queued = any(lock.state == "waiting" for lock in second_locks)
+                if not is_queued:
                     wait([second])
             finally:
                 decision.set_result(race.commits)
         wait([first, second])
-        waited = any(itertools.starmap(exclude_each_other, itertools.product(first_locks, second_locks)))
-        # An insert that reads its table shares its lock. If it commits last, only a single statement can run again.
-        first_may_lose, second_may_lose = (statement.kind == "insert_absent" and WAYS[way].can_hold and not waited
-                                           for statement, way in ((race.first, race.first_way), (race.second, race.second_way)))
-        second_may_lose |= WAYS[race.second_way].keeps_snapshot
-        self.assertTrue(first.result() or (second.result() and first_may_lose), "the first had a conflict")
-        self.assertTrue(second.result() or (race.commits and second_may_lose), "the second had a conflict")
+        if WAYS[race.first_way].can_hold:
+            self.assertIn(must_wait(race), (None, is_queued), "whether the second waited")
+            is_ordered = is_queued or (race.first.category, race.second.category) == ("change", "append")
+        else:
+            is_ordered = must_wait(race)
+        self.assertTrue(first.result(), "the first had a conflict")
+        self.assertTrue(second.result() or (race.commits and WAYS[race.second_way].keeps_snapshot), "the second had a conflict")
         done = [race.first] * (race.commits and first.result()) + [race.second] * second.result()
         results = []
-        for order in [done] if waited else itertools.permutations(done):
+        for order in [done] if is_ordered else itertools.permutations(done):
             results.append(before)
             for statement in order:
                 results[-1] = statement.apply(results[-1], race.partitioned)
@@ -126,6 +149,17 @@ class WriteOrderTest(PackageTest):
 class Pairs(WriteOrderTest):
     def test_all_pairs_of_statements(self):
         self.check_all(all_races(random.Random(0)), sample=20)
+
+    def test_an_append_runs_beside_every_change(self):
+        append = Statement("insert", PARTITIONS, "second")
+        changes = [Statement(kind, PARTITIONS, "first") for kind in ("upsert", "merge_absent", "insert_absent", "update", "delete")]
+        self.check_all((Race(change, first_way, append, second_way) for change in changes for first_way in ways_of(change)
+                        for second_way in ways_of(append)), sample=12)
+
+    def test_statements_in_two_partitions_run_side_by_side(self):
+        kinds = "insert", "upsert", "update", "overwrite"
+        self.check_all((Race(Statement(first, ("old",), "first"), "block", Statement(second, ("new",), "second"), "sql")
+                        for first, second in itertools.product(kinds, kinds)), sample=8)
 
     def test_two_inserts_of_an_absent_key(self):
         first, second = (Statement("insert_absent", PARTITIONS, mark) for mark in ("first", "second"))

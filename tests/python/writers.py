@@ -35,6 +35,20 @@ class Statement(NamedTuple):
     def data(self):
         return pa.table(list(map(list, zip(*self.rows))), schema=SCHEMA)
 
+    @property
+    def category(self):
+        """As the manual calls it."""
+        if self.kind in ("insert", "load"):
+            return "append"
+        return "overwrite" if self.kind in ("overwrite", "load_overwrite", "truncate", "drop") else "change"
+
+    def locked_partitions(self, way):
+        """Those that it may lock, if the table has any. None stands for the table."""
+        in_sql = way.startswith(("sql", "block"))
+        if self.kind.startswith("load") or (in_sql and self.kind in ("insert", "overwrite", "update", "delete", "drop")):
+            return set(self.partitions)
+        return set(self.partitions) if in_sql and self.kind in ("upsert", "merge_absent") and len(self.partitions) == 1 else None
+
     def apply(self, rows, partitioned):
         """Returns the rows of a table after the statement has run alone."""
         absent = [row for row in self.rows if all(row[0] != k for k, _, _ in rows)]
@@ -77,7 +91,7 @@ def sql_text(target, statement):
         return f"LOAD DATA LOCAL INPATH '{file_to_load(target, statement)}' {overwrite} INTO {into}"
     values = "VALUES " + ", ".join(str(row[:2] if static else row) for row in statement.rows)
     source = "(" + " UNION ALL ".join(f"SELECT {k} k, '{v}' v, '{p}' p" for k, v, p in statement.rows) + ") s"
-    merge = f"MERGE INTO {table} t USING {source} ON t.k = s.k"
+    merge = f"MERGE INTO {table} t USING {source} ON t.k = s.k" + (f" AND t.p = '{first}'" if static else "")
     unmatched = "WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.v, s.p)"
     where = "p > 'a'" if more else f"p = '{first}'"  # a range has to list the partitions
     return {

@@ -3,6 +3,7 @@
 from harness import wait_for
 from hive_client import HiveError, Jdbc
 from hiveserver import hiveserver
+from streaming import streaming
 from thrift_client import EndpointTest
 
 ACID = "STORED AS ORC TBLPROPERTIES ('transactional'='true')"
@@ -59,6 +60,17 @@ class Hive4(EndpointTest):
         self.compact(copy, "major")
         self.assertEqual(self.sql(f"SELECT * FROM {copy}"), [[1, 9], [2, 3]])
         self.assertEqual(len(self.sql(f"SELECT * FROM {table}")), 3)
+
+    def test_it_writes_beside_a_stream(self):
+        table = self.new_name()
+        self.fill(table)
+        with streaming(self, table, 9) as streamed:
+            self.sql(f"INSERT INTO {table} PARTITION (p = 9) VALUES (3, 0)")
+            self.sql(f"UPDATE {table} SET v = 7 WHERE k IN (2, 3)")
+            self.sql(f"INSERT OVERWRITE TABLE {table} PARTITION (p = 0) VALUES (4, 4)")
+        rows = [[1, 2, 1], [2, 7, 1], [3, 7, 9], [4, 4, 0], *streamed]
+        self.assertCountEqual(self.sql(f"SELECT * FROM {table}"), rows)
+        self.assert_rows(table, [dict(zip("kvp", row, strict=True)) for row in rows])
 
     def test_the_life_of_a_materialized_view(self):
         self.sql(f"CREATE DATABASE life LOCATION '{self.home}/warehouse/elsewhere'")

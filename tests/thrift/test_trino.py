@@ -12,6 +12,7 @@ from java_client import run_transactions
 from layouts import LayoutTest
 from metastore_servers import running
 from remote_harness import RemoteTest
+from streaming import streaming
 from thrift_client import EndpointTest
 from trino_client import TrinoError, run_statement, s3_properties
 from warehouses import hdfs_warehouse, s3_warehouse
@@ -195,6 +196,16 @@ class Local(TrinoCases, LayoutTest):
                       "hive.delegate_transactional_managed_table_location_to_metastore=true")
         self.sql(f"INSERT INTO {table} VALUES 1")
         self.assertEqual((self.read(table), self.read(renamed)), ([{"k": 1}], []))
+
+    def test_it_writes_beside_a_stream(self):
+        table = self.new_table()
+        with streaming(self, table, "today") as streamed:
+            self.sql(f"INSERT INTO {table} VALUES (1, 0, 'old'), (2, 0, 'old'), (3, 0, 'today')")
+            self.sql(f"UPDATE {table} SET v = 1 WHERE k = 1")
+            self.sql(f"DELETE FROM {table} WHERE k = 2")
+            self.sql(f"UPDATE {table} SET v = 2 WHERE k = 3")
+            self.ctl("sql", f"UPDATE {table} SET v = v + 5 WHERE p = 'old'")
+        self.assert_both_read(table, [[1, 6, "old"], [3, 2, "today"], *streamed])
 
     def test_it_reads_a_replica_and_writes_it_once_promoted(self):
         site = type("Source", (DaemonTest,), {})

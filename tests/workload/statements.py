@@ -69,6 +69,15 @@ class Generator:
             "VALUES (s.k, 0, s.p)",
             Change(table, deleted=frozenset([deleted]), incremented=frozenset(updated), inserted=rows))
 
+    def insert_absent(self, table: str) -> Statement:
+        """Reads its table. The MERGE names one partition, and may insert into others."""
+        rows = self.new_rows(2)
+        source = "(" + " UNION ALL ".join(f"SELECT {row.k} AS k, 0 AS v, {row.p} AS p" for row in rows) + ") s"
+        return Statement(self.random.choice([
+            f"INSERT INTO {table} SELECT * FROM {source} WHERE s.k NOT IN (SELECT k FROM {table})",
+            f"MERGE INTO {table} t USING {source} ON t.k = s.k AND t.p = {min(rows).p} WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.v, s.p)",
+        ]), Change(table, inserted=rows))
+
     def overwrite(self, table: str) -> Statement:
         if self.random.random() < 0.2:
             return Statement(f"TRUNCATE TABLE {table}", Change(table, cleared=frozenset(PARTITIONS)))
@@ -81,7 +90,7 @@ class Generator:
         """A statement that the same transaction may follow with others on the table."""
         if table not in FULL_ACID:
             return self.insert(table)
-        return self.random.choice([self.insert, self.insert, self.update, self.update, self.delete, self.merge])(table)
+        return self.random.choice([self.insert, self.insert, self.update, self.update, self.delete, self.merge, self.insert_absent])(table)
 
     def transaction(self) -> list[Statement]:
         tables = self.random.choices(TABLES, k=self.random.randint(2, 3))
