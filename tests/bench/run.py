@@ -40,6 +40,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "memory": script("cli/memory"),
         "partitions": script("cli/partitions", 20_000, 1_000_000),
         "restart": on_system_python("cli/restart"),
+        "writers": script("cli/writers"),
         "spark": script("cli/spark"),
         "spark_jar": [Path(__file__).parents[1] / "spark/run.sh", "3.5.6", *script("cli/spark_jar")],
         "storage": script("cli/storage"),
