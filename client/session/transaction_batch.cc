@@ -37,6 +37,22 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> BeginWithLocks(
   }
 }
 
+// A long wait is cut into short ones, since it cannot tell whether the server is still there.
+absl::StatusOr<std::shared_ptr<RemoteTransaction>> AwaitLocks(
+    const std::shared_ptr<SessionImpl>& session, BeginOptions options) {
+  constexpr std::chrono::minutes kTurn{1};
+  for (std::chrono::milliseconds left = options.lock_options.wait; true; left -= kTurn) {
+    options.lock_options.wait = std::min<std::chrono::milliseconds>(left, kTurn);
+    const MonoTime began = session->clock().MonoNow();
+    auto begun = BeginWithLocks(session, options);
+    // A request for a table that is dropped or renamed ends early, with the same code.
+    const bool has_timed_out = absl::IsDeadlineExceeded(begun.status()) &&
+                               session->clock().MonoNow() - began > kTurn * 0.99;
+    if (!has_timed_out || left <= kTurn) return begun;
+    SKEP_RETURN_IF_ERROR(session->Call(v1::GetStatusRequest()).status());
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
@@ -51,7 +67,7 @@ absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
   BeginOptions locking = options;
   locking.locks = AppendLocks(table, batch->locked_);
   if (!locks_table) locking.locks.push_back({table.database, table.table});  // keeps the definition
-  SKEP_ASSIGN_OR_RETURN(batch->lock_holder_, BeginWithLocks(session.impl_, locking));
+  SKEP_ASSIGN_OR_RETURN(batch->lock_holder_, AwaitLocks(session.impl_, std::move(locking)));
   if (size == 1 && batch->lock_holder_->fused()) {
     if (!locks_table) batch->lock_holder_->AssumeInsertLocks(table);
     batch->txns_ = {std::exchange(batch->lock_holder_, nullptr)};

@@ -20,12 +20,6 @@ using std::chrono::milliseconds;
 // A stream says WAITING so long before the deadline.
 constexpr milliseconds kMargin{300};
 
-// A fused begin that waits has no transaction yet that a stop request could abort. Nor could it
-// tell a lock that takes days from a server that is gone.
-bool MustWaitInSteps(const LockOptions& options) {
-  return options.stop.stop_possible() || options.wait > std::chrono::days(1);
-}
-
 v1::OpenTransactionsRequest OpenRequest(const SessionOptions& session,
                                         const BeginOptions& options) {
   v1::OpenTransactionsRequest request;
@@ -59,8 +53,8 @@ v1::BeginTransactionRequest FusedRequest(const v1::OpenTransactionsRequest& open
 
 absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
     std::shared_ptr<SessionImpl> session, const BeginOptions& options) {
-  // A wait in steps takes more calls, and is seldom needed.
-  if (MustWaitInSteps(options.lock_options) && session->stream() != nullptr) {
+  // A wait that can be stopped takes more calls, and is seldom needed.
+  if (options.lock_options.stop.stop_possible() && session->stream() != nullptr) {
     BeginOptions at_once = options;
     at_once.lock_options = {.wait = {}};
     auto begun = Begin(session, at_once);
@@ -73,7 +67,9 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Begin(
     }
     const MonoTime until = session->clock().MonoNow() + options.lock_options.wait;
     const MonoTime give_up = std::max(until, session->CallDeadline());
-    const bool may_fuse = session->stream() != nullptr && !MustWaitInSteps(options.lock_options);
+    // A fused begin that waits has no transaction yet that a stop request could abort.
+    const bool may_fuse =
+        session->stream() != nullptr && !options.lock_options.stop.stop_possible();
     while (may_fuse && session->stream()->streaming()) {
       const Uuid id = MakeUuid(session->caller().random());
       open.set_request_id(std::string(id.begin(), id.end()));
@@ -315,7 +311,7 @@ absl::Status RemoteTransaction::TakeInSteps(const BeginOptions& options, MonoTim
     }
   }
   // It may have waited for ALTER TABLE. Begin then tries again, as a fused begin need not.
-  if (MustWaitInSteps(options.lock_options) && !options.locks.empty()) {
+  if (options.lock_options.stop.stop_possible() && !options.locks.empty()) {
     const LockTarget& first = options.locks.front();
     const absl::Status found = GetTable({first.database, first.table}).status();
     if (ReasonOf(found) == ErrorReason::kSnapshotTooOld) return found;
