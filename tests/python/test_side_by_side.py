@@ -124,6 +124,15 @@ class Streams(SideBySideTest):
             self.output_of(ingest)
             self.assertIn(key, self.values(self.target))
 
+    def test_a_drop_sees_the_new_partitions_of_the_insert_that_it_waited_for(self):
+        for command in ("sql", "ALTER TABLE {} DROP PARTITION (p = 1)"), ("drop", "partition", "{}/p=1", "--yes"):
+            self.target = self.table(SCHEMA, rows(1), partition_by=["p", "v"])
+            with self.held(f"INSERT INTO {self.target} VALUES (2, 1, 0), (3, 1, 7)"):
+                drop = self.thread.submit(self.ctl, *(word.format(self.target) for word in command))
+                self.await_waiter()
+            drop.result()
+            self.assertEqual(self.values(self.target), [])
+
     def test_old_partitions_are_dropped_beside_the_writers_of_others(self):
         self.append(self.target, pa.concat_tables(rows(p, p=p) for p in (2, 3, 4)))
         with self.held(f"UPDATE {self.target} SET k = 7 WHERE p = 4"):

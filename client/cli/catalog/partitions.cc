@@ -115,7 +115,9 @@ absl::StatusOr<int> RunCommand(Run& run, const DropPartitions& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   auto& [table, names] = partitions;
   // Only what the question counts is dropped, even if more would match by then.
-  SKEP_ASSIGN_OR_RETURN(names, session->DropPartitions(table, names, {}, /*dry_run=*/true));
+  if (run.global().dry_run || !run.global().yes) {
+    SKEP_ASSIGN_OR_RETURN(names, session->DropPartitions(table, names, {}, /*dry_run=*/true));
+  }
   if (!run.global().dry_run) {
     const std::string what =
         names.size() == 1 ? Printable(names.front()) : Counted(std::ssize(names), "partition");
@@ -123,7 +125,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropPartitions& options) {
         const Answer answer,
         Confirm(run, "Drop " + what + " of " + table.ToString() + " with all rows?"));
     if (answer == Answer::kNo) return Declined(run, "dropped");
-    SKEP_RETURN_IF_ERROR(session->DropPartitions(table, names, run.lock_options()).status());
+    SKEP_ASSIGN_OR_RETURN(names, session->DropPartitions(table, names, run.lock_options()));
   }
   SKEP_RETURN_IF_ERROR(
       PrintPartitions(run, run.global().dry_run ? "would drop" : "dropped", partitions));
