@@ -26,7 +26,7 @@ absl::StatusOr<bool> CreateUnlessSame(Session& session, const TableSpec& spec) {
   constexpr std::chrono::milliseconds kPause{50};
   const MonoTime until = session.impl().CallDeadline();
   while (true) {
-    const absl::Status status = session.CreateTable(spec).status();
+    absl::Status status = session.CreateTable(spec).status();
     if (status.ok()) return true;
     if (ReasonOf(status) != ErrorReason::kAlreadyExists) return status;
     if (const auto other = session.GetTable(spec.name); other.ok()) {

@@ -133,6 +133,20 @@ absl::StatusOr<bool> RecoverWrites(Context& context, const Name& name, client::T
   return !writes.empty();
 }
 
+absl::Status ApplyAtCommit(Context& context,
+                           const client::TableInfo& table,
+                           const PartitionDifference& difference) {
+  if (!context.transactions.in_block())
+    return SetExternalPartitions(context, table, difference.unlisted, difference.missing);
+  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, difference.unlisted));
+  context.transactions.AfterCommit([&session = context.session(), name = table.name, difference] {
+    return Annotate(
+        client::ChangePartitions(session, name, difference.unlisted, difference.missing),
+        "the transaction is committed, but run MSCK on " + name.ToString() + " again");
+  });
+  return absl::OkStatus();
+}
+
 absl::Status Repair(Context& context, const Name& name, Repairs repairs) {
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, context.FinishWithTable(name));
   if (IsTransactional(table.kind)) return RepairTransactional(context, name, table);
@@ -156,15 +170,7 @@ absl::Status Repair(Context& context, const Name& name, Repairs repairs) {
   SKEP_RETURN_IF_ERROR(CheckOneDirectoryEach(table, difference.unlisted));
   context.message = "added " + Counted(std::ssize(difference.unlisted), "partition") +
                     ", dropped " + std::to_string(difference.missing.size());
-  if (!context.transactions.in_block())
-    return SetExternalPartitions(context, table, difference.unlisted, difference.missing);
-  SKEP_RETURN_IF_ERROR(CheckWarehouseOf(context, table, difference.unlisted));
-  context.transactions.AfterCommit([&session = context.session(), name = table.name, difference] {
-    return Annotate(
-        client::ChangePartitions(session, name, difference.unlisted, difference.missing),
-        "the transaction is committed, but run MSCK on " + name.ToString() + " again");
-  });
-  return absl::OkStatus();
+  return ApplyAtCommit(context, table, difference);
 }
 
 absl::StatusOr<std::vector<StoredPartition>> MatchExisting(Context& context,

@@ -192,7 +192,8 @@ public final class SkepCatalog extends CatalogBase implements StagingTableCatalo
       CreateTableRequest.Builder request = TableRequests.create(name, columns, partitioning, properties);
       Partitioning.keepSpelling(partitioning, request);
       shareWithServer(name.namespace());
-      Supplier<StagedTable> creation = () -> new CreatedTable(connection, Transaction.forWriting(connection), request, columns);
+      Supplier<StagedTable> creation =
+          () -> new CreatedTable(connection, Transaction.forWriting(connection), request, columns);
       try {
         return RunningStatement.saysIfNotExists() ? server.create(name, creation) : creation.get();
       } catch (TableAlreadyExistsException e) {
