@@ -18,6 +18,7 @@ from pathlib import Path
 import pyarrow as pa
 from bench_support import ROUNDS, daemon, seconds
 from deltalake import DeltaTable, write_deltalake
+from deltalake.exceptions import CommitFailedError
 
 sys.path.insert(0, str(Path(sys.argv[1], "client/python")))
 import skep
@@ -33,7 +34,7 @@ def rows(count: int, partition: int) -> pa.Table:
 class Skep:
     def __init__(self, endpoint: str, table: str) -> None:
         self.session, self.table = skep.connect(endpoint), table
-        self.session.create_table(table, rows(0, 0).schema, partition_by=["p"])
+        self.session.create_table(table, rows(1, 0).schema, partition_by=["p"])
         with self.session.transaction() as txn:
             txn.insert(table, pa.concat_tables([rows(ROWS, 1), rows(ROWS, 2)]))
 
@@ -71,8 +72,11 @@ class Delta:
 
     @contextlib.contextmanager
     def stream(self) -> Iterator[Callable[[], object]]:
-        table = DeltaTable(self.path)
-        yield lambda: write_deltalake(table, rows(10, 9), mode="append")
+        def commit() -> None:
+            with contextlib.suppress(CommitFailedError):  # an append can lose to the update of another partition
+                write_deltalake(self.path, rows(10, 9), mode="append")
+
+        yield commit
 
     def update(self) -> None:
         DeltaTable(self.path).update({"v": "v + 1"}, predicate="p = 1 AND k = 1")
