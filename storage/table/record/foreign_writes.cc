@@ -15,6 +15,18 @@
 #include "storage/table/for_each.h"
 
 namespace skep::table {
+namespace {
+
+// Whether all numbers in the name are below `id`. Every write looks at each delta of its partition,
+// and this is much faster than parsing.
+bool IsOlder(const std::string& name, int64_t id) {
+  int64_t number = 0;
+  for (const char* c = name.c_str(); *c != '\0' && number < id && number < INT64_MAX / 100; ++c)
+    number = *c >= '0' && *c <= '9' ? number * 10 + (*c - '0') : 0;
+  return number < id && number < INT64_MAX / 100;
+}
+
+}  // namespace
 
 const acid::AcidDirName* FindUnissued(const acid::Listing& listing, WriteId next) {
   if (next.is_none() || listing.dirs.empty()) return nullptr;
@@ -44,6 +56,7 @@ absl::Status CheckUnwritten(fs::FileSystem& fs,
     if (fs::IsRefusedRead(entries.status())) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(entries.status());
     for (const fs::DirEntry& entry : *entries) {
+      if (IsOlder(entry.name, id)) continue;
       const auto name = acid::ParseDirName(entry.name).value_or(std::nullopt);
       if (name && name->min_write_id <= id && id <= name->max_write_id && entry.name != own)
         return AheadOfStore(table, partitions[i], entry.name, DescribeUndeclared(id));
