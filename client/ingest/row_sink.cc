@@ -107,10 +107,10 @@ class OverwriteSink final : public RowSink {
       const TableName& table = options_.table;
       SKEP_ASSIGN_OR_RETURN(
           txn_,
-          session_.Begin(
-              {.agent = kIngestAgent,
-               .locks = {{table.database, table.table, "", client::LockMode::kExclWrite}},
-               .lock_options = options_.overwrite_lock}));
+          client::BeginWithLock(
+              session_,
+              {table.database, table.table, options_.partition, client::LockMode::kExclWrite},
+              {.agent = kIngestAgent, .lock_options = options_.overwrite_lock}));
       SKEP_ASSIGN_OR_RETURN(writer_,
                             client::TableWriter::Open(*txn_, table, client::WriteKind::kOverwrite));
     }

@@ -6,9 +6,26 @@
 
 #include "client/table/snapshot_scan.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
+
+absl::StatusOr<std::unique_ptr<Transaction>> BeginWithLock(Session& session,
+                                                           const LockTarget& lock,
+                                                           BeginOptions options) {
+  options.locks = {lock};
+  auto txn = session.Begin(options);
+  if (lock.partition.empty()) return txn;
+  if (txn.ok()) {
+    (*txn)->core()->LockByPartition({lock.database, lock.table},
+                                    TransactionCore::PartitionLocks::kForAppends);
+  } else if (ReasonOf(txn.status()) == ErrorReason::kInvalidRequest) {
+    options.locks.front().partition.clear();
+    txn = session.Begin(options);
+  }
+  return txn;
+}
 
 uint64_t HashOfRowId(int64_t write_id, int64_t bucket, int64_t row) {
   return absl::HashOf(write_id, bucket, row);

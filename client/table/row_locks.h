@@ -1,6 +1,6 @@
 #pragma once
 
-// The locks of statements that change rows, and what makes up for the appends that they miss.
+// The locks of statements that write rows, and what makes up for the appends that they miss.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +12,7 @@
 
 #include "client/session/transaction_core.h"
 #include "skep/rows.h"
+#include "skep/session.h"
 #include "skep/transaction.h"
 
 namespace skep::client {
@@ -23,6 +24,12 @@ inline constexpr size_t kMaxPartitionLocks = 1'000;
 inline LockTarget RowChangeLock(const TableName& table, const std::string& partition = "") {
   return {table.database, table.table, partition, LockMode::kExclWrite, /*appends_pass=*/true};
 }
+
+// Begins a transaction that writes only what `lock` names. If that is no partition of the table,
+// it locks the table, and leaves the error to the write.
+absl::StatusOr<std::unique_ptr<Transaction>> BeginWithLock(Session& session,
+                                                           const LockTarget& lock,
+                                                           BeginOptions options);
 
 // A term of a TransactionCore::Digest.
 uint64_t HashOfRowId(int64_t write_id, int64_t bucket, int64_t row);

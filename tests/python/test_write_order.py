@@ -57,14 +57,15 @@ WAITS = read_waits()
 def must_wait(race):
     """Returns None where the manual leaves it open."""
     first, second = race.first, race.second
+    lists_partitions = any(one.kind in ("update", "delete", "drop") and len(one.partitions) > 1 for one in (first, second))
     if any(way.startswith("engine") for way in (race.first_way, race.second_way)):
-        return None if "change" in (first.category, second.category) else "overwrite" in (first.category, second.category)
+        categories = first.category, second.category
+        return None if "change" in categories or lists_partitions else "overwrite" in categories
     if (first.category, second.category) not in WAITS:
         return False
     locked = [first.locked_partitions(race.first_way), second.locked_partitions(race.second_way)]
     if race.partitioned and None not in locked and not locked[0] & locked[1]:
         return False
-    lists_partitions = any(one.kind in ("update", "delete", "drop") and len(one.partitions) > 1 for one in (first, second))
     return None if race.partitioned and lists_partitions else True
 
 

@@ -9,6 +9,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/ingest/input_errors.h"
+#include "client/table/row_locks.h"
 #include "client/table/statement.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
@@ -22,10 +23,16 @@ absl::StatusOr<int64_t> LoadFiles(Run& run,
                                   client::Session& session,
                                   const Resource& resource,
                                   const Load& options) {
-  SKEP_ASSIGN_OR_RETURN(const auto txn, session.Begin());
+  const TableName table = resource.name();
+  const auto mode =
+      options.overwrite ? client::LockMode::kExclWrite : client::LockMode::kSharedWrite;
+  const client::LockTarget lock{
+      table.database, table.table, resource.partition, mode, !options.overwrite};
+  SKEP_ASSIGN_OR_RETURN(const auto txn,
+                        client::BeginWithLock(session, lock, {.lock_options = run.lock_options()}));
   const auto kind = options.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
   SKEP_ASSIGN_OR_RETURN(const auto statement,
-                        client::Statement::Open(txn->core(), run.io().fs, resource.name(), kind));
+                        client::Statement::Open(txn->core(), run.io().fs, table, kind));
   for (const std::string& file : options.files) {
     SKEP_RETURN_IF_ERROR(
         ingest::AsInputStatus(statement->Load(resource.partition, run.AbsolutePath(file))));
