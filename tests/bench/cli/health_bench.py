@@ -44,7 +44,8 @@ class Site:
             return str(page.read().decode())
 
     def doctor(self) -> None:
-        done = subprocess.run([*self.skepctl, "doctor"], capture_output=True, check=False)
+        quick = ["--quick"] * ("--quick" in run(self.skepctl, "doctor", "--help"))  # the only form of earlier releases
+        done = subprocess.run([*self.skepctl, "doctor", *quick], capture_output=True, check=False)
         assert done.returncode in (0, 8), done.stderr
 
     def commit(self, table: str) -> float:
