@@ -328,6 +328,15 @@ class Advice(RepairCase):
         self.assertIn("replaces the rows of all writes before write 9", self.ctl("repair", self.table, "--yes", "--committed", "all"))
         self.assertEqual(self.ids("a"), [9])
 
+    def test_a_committed_write_that_cannot_be_adopted_is_a_loss(self):
+        self.sql("CREATE TABLE b (k int, v int) PARTITIONED BY (p int); INSERT INTO b VALUES (1, 0, 1); INSERT INTO b VALUES (2, 0, 2)")
+        Disk(self.path("b")).put("p=1/base_0000002/bucket_00000", encode("ORC", [(9, 0)], 2))
+        command = "repair", f"{self.database}.b", "--yes", "--committed", "2"
+        self.fails("although you say that they were committed", *command)
+        self.assertEqual(self.set_aside("b"), [])
+        self.ctl(*command, "--accept-loss")
+        self.assertEqual((self.ids("b"), self.set_aside("b")), ([1, 2], ["base_0000002/bucket_00000"]))
+
     def test_an_id_that_is_not_in_question(self):
         self.fill()
         self.add_foreign(3, 3)

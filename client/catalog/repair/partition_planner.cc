@@ -310,6 +310,10 @@ class PartitionRepair {
                   .write_ids = ids});
     } else if (committed) {
       after_.SetAside(path, obstacle.empty() ? why : why + ", and " + obstacle);
+      const auto dir = DirectoryAbove(path);
+      if (dir && dir->name == path && !ids.empty() &&
+          ids.Without(options_.committed.write_ids).empty())
+        after_.Lose(path, ", although you say that they were committed");
     } else {
       planned_.Remove(after_.PathOf(path));
       after_.Add({.action = RepairStep::Action::kAsk,
