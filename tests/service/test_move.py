@@ -84,53 +84,6 @@ class MoveTest(MoveCase):
         self.assertEqual(self.sql("SELECT * FROM a ORDER BY k"), [[3, 2], [5, 1]])
         self.assertFalse(self.old.exists())
 
-    def write_foreign_delta(self, partition):
-        """Returns where it is after the move."""
-        name = f"a/{partition}/delta_0000003_0000003_0000"
-        (self.old / name).mkdir(parents=True)
-        (self.old / name / "bucket_00000").write_bytes(encode("ORC", [(8, 0)], 3))
-        return self.new / name
-
-    def fill_for_foreign_delta(self):
-        self.sql("CREATE TABLE a (k int, v int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 0, 1); INSERT INTO a VALUES (2, 0, 2)")
-
-    def assert_refused_until_adopted(self, foreign):
-        self.assertEqual(self.place("a"), self.new / "a")
-        shutil.rmtree(self.old)
-        for statement in (f"INSERT INTO {self.table} VALUES (7, 0, 1)", f"SELECT k FROM {self.table}"):
-            self.assertIn(f"`skepctl repair {self.table}`", self.fails(f"{foreign} has write id 3", "sql", statement))
-        self.ctl("repair", self.table, "--committed", "all", "--yes")
-        self.assertEqual(self.sql("SELECT k FROM a ORDER BY k"), [[1], [2], [8]])
-
-    def test_the_write_of_another_system_is_found_in_the_new_place(self):
-        for partition in "p=2", "p=9":
-            with self.subTest(partition):
-                self.setUp()
-                self.fill_for_foreign_delta()
-                foreign = self.write_foreign_delta(partition)
-                self.move()
-                self.assert_refused_until_adopted(foreign)
-
-    def test_the_server_finds_that_write_if_the_client_does_not_look(self):
-        self.fill_for_foreign_delta()
-        client = Client(self.env["SKEP_ENDPOINT"])
-        self.addCleanup(client.channel.close)
-        move = {"table": name_of(self.table), "from": str(self.old / "a"), "to": str(self.new / "a")}
-        version = client.call("PlanMove", **move)[1]["version"]
-        foreign = self.write_foreign_delta("p=2")
-        self.precopy()
-        txn = client.call("OpenTransactions", count=1, user="u", host="h")[1]["first_txn_id"]
-        client.call("AcquireLocks", txn_id=txn, components=lock_on(self.table, "EXCLUSIVE"))
-        self.assertEqual(client.call("MoveTable", move=move, txn_id=txn, version=version), ("OK", {"moved": True}))
-        client.call("CommitTransaction", txn_id=txn)
-        self.assert_refused_until_adopted(foreign)
-
-    def test_a_table_that_is_known_to_be_ahead_stays(self):
-        self.fill_for_foreign_delta()
-        self.write_foreign_delta("p=2")
-        self.fails("is ahead of the store", "read", self.table)
-        self.move_fails("is ahead of the store")
-
     def test_it_waits_for_a_writer_and_takes_its_rows(self):
         self.fill()
         writer, late = self.start(), self.start()
@@ -496,3 +449,58 @@ class RemoteMoveTest(FaultTest):
         self.assertEqual(self.keys(table), [1])
         self.ctl("drop", "table", table, "--yes", "--purge")
         wait_for(lambda: "claimed" not in self.s3.names(self.s3.root), "the purge")
+
+
+class ForeignWrites(MoveCase):
+    """The sweeper makes only its first pass, or it could find the write before the move."""
+
+    @classmethod
+    def skepd_command(cls):
+        return ["1h" if word == "50ms" else word for word in super().skepd_command()]
+
+    def write_foreign_delta(self, partition):
+        """Returns where it is after the move."""
+        name = f"a/{partition}/delta_0000003_0000003_0000"
+        (self.old / name).mkdir(parents=True)
+        (self.old / name / "bucket_00000").write_bytes(encode("ORC", [(8, 0)], 3))
+        return self.new / name
+
+    def fill_for_foreign_delta(self):
+        self.sql("CREATE TABLE a (k int, v int) PARTITIONED BY (p int); INSERT INTO a VALUES (1, 0, 1); INSERT INTO a VALUES (2, 0, 2)")
+
+    def assert_refused_until_adopted(self, foreign):
+        self.assertEqual(self.place("a"), self.new / "a")
+        shutil.rmtree(self.old)
+        for statement in (f"INSERT INTO {self.table} VALUES (7, 0, 1)", f"SELECT k FROM {self.table}"):
+            self.assertIn(f"`skepctl repair {self.table}`", self.fails(f"{foreign} has write id 3", "sql", statement))
+        self.ctl("repair", self.table, "--committed", "all", "--yes")
+        self.assertEqual(self.sql("SELECT k FROM a ORDER BY k"), [[1], [2], [8]])
+
+    def test_the_write_of_another_system_is_found_in_the_new_place(self):
+        for partition in "p=2", "p=9":
+            with self.subTest(partition):
+                self.setUp()
+                self.fill_for_foreign_delta()
+                foreign = self.write_foreign_delta(partition)
+                self.move()
+                self.assert_refused_until_adopted(foreign)
+
+    def test_the_server_finds_that_write_if_the_client_does_not_look(self):
+        self.fill_for_foreign_delta()
+        client = Client(self.env["SKEP_ENDPOINT"])
+        self.addCleanup(client.channel.close)
+        move = {"table": name_of(self.table), "from": str(self.old / "a"), "to": str(self.new / "a")}
+        version = client.call("PlanMove", **move)[1]["version"]
+        foreign = self.write_foreign_delta("p=2")
+        self.precopy()
+        txn = client.call("OpenTransactions", count=1, user="u", host="h")[1]["first_txn_id"]
+        client.call("AcquireLocks", txn_id=txn, components=lock_on(self.table, "EXCLUSIVE"))
+        self.assertEqual(client.call("MoveTable", move=move, txn_id=txn, version=version), ("OK", {"moved": True}))
+        client.call("CommitTransaction", txn_id=txn)
+        self.assert_refused_until_adopted(foreign)
+
+    def test_a_table_that_is_known_to_be_ahead_stays(self):
+        self.fill_for_foreign_delta()
+        self.write_foreign_delta("p=2")
+        self.fails("is ahead of the store", "read", self.table)
+        self.move_fails("is ahead of the store")

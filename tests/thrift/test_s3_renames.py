@@ -57,15 +57,16 @@ class S3Renames(FaultTest, CatalogTest):
         self.assertEqual((f"d.{self.directory(renamed)}", self.keys(renamed)), (name, list(range(12))))
         self.assertRegex((self.home / "log").read_text(), "directory_kept.*raise thrift.max_copy")
 
-    def test_the_write_of_another_system_is_found_in_the_new_place(self):
+    def test_the_write_of_another_system_is_kept_and_found(self):
         name, renamed = self.table_with(1), self.new_name()
         delta = "delta_0000002_0000002_0000"
         self.warehouse.put(f"{self.uri(name)}/{delta}/bucket_00000", b"rows")
         self.rename(name, renamed)
-        self.assertEqual(self.directories(name, renamed), {renamed[2:]})
+        (directory,) = self.directories(name, renamed)
+        place = f"d.{directory}"  # the old one, if the sweeper has found the write first
         for command in (("sql", f"INSERT INTO {renamed} (k) VALUES (2)"), ("read", renamed)):
-            self.assertIn("TABLE_AHEAD_OF_STORE", self.fails(f"{self.uri(renamed)}/{delta}", *command))
-        self.assertEqual(self.entries(renamed, f"/{delta}"), ["bucket_00000"])
+            self.assertIn("TABLE_AHEAD_OF_STORE", self.fails(f"{self.uri(place)}/{delta}", *command))
+        self.assertEqual(self.entries(place, f"/{delta}"), ["bucket_00000"])
 
     def test_a_failed_copy_is_removed(self):
         name, renamed = self.table_with(1, 2), self.new_name()
