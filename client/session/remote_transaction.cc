@@ -1,6 +1,7 @@
 #include "client/session/remote_transaction.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "client/session/lock_wait.h"
 #include "proto/wire/base_wire.h"
@@ -153,51 +154,80 @@ absl::Status RemoteTransaction::Learn(absl::Status status) {
 
 // ---- ends ----
 
+absl::Status RemoteTransaction::EnterCommit() {
+  if (phase_ != Phase::kUnknown) {
+    SKEP_RETURN_IF_ERROR(CheckOpenLocked());
+    SKEP_RETURN_IF_ERROR(write_set_.CheckComplete());
+  }
+  phase_ = Phase::kCommitting;
+  return absl::OkStatus();
+}
+
 absl::Status RemoteTransaction::Commit() {
   {
     absl::MutexLock lock(&mutex_);
     if (phase_ == Phase::kCommitted) return absl::OkStatus();
-    if (phase_ != Phase::kUnknown) {
-      SKEP_RETURN_IF_ERROR(CheckOpenLocked());
-      SKEP_RETURN_IF_ERROR(write_set_.CheckComplete());
-    }
-    phase_ = Phase::kCommitting;
+    SKEP_RETURN_IF_ERROR(EnterCommit());
   }
   // Beats go on: the commit itself may have to wait for a server that restarts.
   absl::Status committed = CommitOnce(session_->CallDeadline());
   return IsAmbiguous(committed) ? SettleCommit(std::move(committed)) : committed;
 }
 
+void RemoteTransaction::SendCommits(std::span<const std::shared_ptr<RemoteTransaction>> batch) {
+  if (batch.size() < 2 || !batch.front()->server_orders_commits_) return;
+  SessionImpl& session = *batch.front()->session_;
+  if (session.stream() == nullptr || !session.stream()->streaming()) return;
+  // It is Commit that waits for a server that is away.
+  const MonoTime deadline =
+      std::min(session.CallDeadline(), session.clock().MonoNow() + std::chrono::seconds(1));
+  std::vector<std::function<absl::StatusOr<v1::CommitTransactionResponse>()>> replies;
+  TxnId previous;
+  for (const auto& txn : batch) {
+    if (const absl::MutexLock lock(&txn->mutex_); !txn->EnterCommit().ok()) break;
+    v1::CommitTransactionRequest request = txn->CommitRequest();
+    request.set_after_txn_id(std::exchange(previous, txn->id()).value());
+    replies.emplace_back(session.caller().Begin(std::move(request), deadline));
+  }
+  for (size_t i = 0; i < replies.size(); ++i)
+    batch[i]->TakeCommitReply(replies[i]().status()).IgnoreError();
+}
+
 absl::Status RemoteTransaction::CommitOnce(MonoTime deadline) {
+  return TakeCommitReply(SendCommit(session_->caller(), CommitRequest(), deadline));
+}
+
+v1::CommitTransactionRequest RemoteTransaction::CommitRequest() const {
   v1::CommitTransactionRequest request;
   request.set_txn_id(id().value());
-  {
-    absl::MutexLock lock(&mutex_);
-    for (WriteSet::TableWrites& table : write_set_.Tables()) {
-      v1::TableWrites* writes = request.add_write_set();
-      wire::ToProto(table.table, writes->mutable_table());
-      writes->set_files_listed(table.files.has_value());
-      wire::SetRowCounts(table.rows, writes);
-      writes->set_rolls_back(table.rolls_back);
-      for (const auto& [partition, op] : table.writes) {
-        v1::PartitionWrite* write = writes->add_writes();
-        write->set_partition(partition);
-        write->set_operation(wire::ToProto(op));
-        if (!table.files) continue;
-        if (const auto files = table.files->extract(partition)) {
-          wire::ToProto(files.mapped(), table.checksums[partition], write->mutable_files());
-        }
+  absl::MutexLock lock(&mutex_);
+  for (WriteSet::TableWrites& table : write_set_.Tables()) {
+    v1::TableWrites* writes = request.add_write_set();
+    wire::ToProto(table.table, writes->mutable_table());
+    writes->set_files_listed(table.files.has_value());
+    wire::SetRowCounts(table.rows, writes);
+    writes->set_rolls_back(table.rolls_back);
+    for (const auto& [partition, op] : table.writes) {
+      v1::PartitionWrite* write = writes->add_writes();
+      write->set_partition(partition);
+      write->set_operation(wire::ToProto(op));
+      if (!table.files) continue;
+      if (const auto files = table.files->extract(partition)) {
+        wire::ToProto(files.mapped(), table.checksums[partition], write->mutable_files());
       }
     }
-    for (const auto& [key, property] : commit_properties_) *request.add_properties() = property;
-    for (const auto& alteration : alterations_) *request.add_alterations() = alteration;
-    for (const auto& [table, partitions] : reads_) {
-      v1::TableReads* read = request.add_read_set();
-      read->set_table_id(table.value());
-      read->mutable_partitions()->Add(partitions.begin(), partitions.end());
-    }
   }
-  absl::Status status = SendCommit(session_->caller(), std::move(request), deadline);
+  for (const auto& [key, property] : commit_properties_) *request.add_properties() = property;
+  for (const auto& alteration : alterations_) *request.add_alterations() = alteration;
+  for (const auto& [table, partitions] : reads_) {
+    v1::TableReads* read = request.add_read_set();
+    read->set_table_id(table.value());
+    read->mutable_partitions()->Add(partitions.begin(), partitions.end());
+  }
+  return request;
+}
+
+absl::Status RemoteTransaction::TakeCommitReply(absl::Status status) {
   if (status.ok() || ReasonOf(status) == ErrorReason::kTxnAlreadyCommitted) {
     End(Phase::kCommitted, absl::OkStatus());
     return absl::OkStatus();

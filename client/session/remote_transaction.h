@@ -42,6 +42,9 @@ class RemoteTransaction final : public TransactionCore {
                                           const TableName& table,
                                           int32_t count,
                                           WriteId* first_write_id);
+  // Sends the commits without waiting for each reply, if the server can keep their order. Commit
+  // must then be called on each in turn, up to the first error, and does what is left.
+  static void SendCommits(std::span<const std::shared_ptr<RemoteTransaction>> batch);
   // With one call. If that fails, their leases end them.
   static absl::Status AbortBatch(std::span<const std::shared_ptr<RemoteTransaction>> batch,
                                  std::chrono::milliseconds deadline);
@@ -169,6 +172,9 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<typename Rpc<Request>::Response> AskHistory(const TableName& name,
                                                              Request request);
 
+  absl::Status EnterCommit() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  v1::CommitTransactionRequest CommitRequest() const;
+  absl::Status TakeCommitReply(absl::Status status);
   absl::Status CommitOnce(MonoTime deadline);
   absl::Status SettleCommit(absl::Status lost);
   // If the grant calls the snapshot stale, takes a fresh one or has the commit check later reads.
@@ -186,9 +192,10 @@ class RemoteTransaction final : public TransactionCore {
       session_;                         // shared with the session and its other transactions
   const std::shared_ptr<Lease> lease_;  // shared with the heartbeater
   const TransactionMode mode_;
-  // These three are constant after Begin.
+  // These four are constant after Begin.
   bool fused_ = false;
   bool server_checks_reads_ = false;
+  bool server_orders_commits_ = false;
   bool notes_reads_ = false;
 
   std::atomic<bool> has_missed_rows_ = false;  // by CheckMissedWrites

@@ -79,8 +79,8 @@ absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
   return batch;
 }
 
-std::shared_ptr<TransactionCore> TransactionBatch::Peek(size_t skipped) const {
-  return txns_[used_ + skipped];
+void TransactionBatch::SendCommits(size_t count) {
+  RemoteTransaction::SendCommits(std::span{txns_}.subspan(used_, count));
 }
 
 absl::StatusOr<bool> TransactionBatch::TryLock(const std::vector<std::string>& partitions) {

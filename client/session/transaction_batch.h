@@ -41,9 +41,14 @@ class TransactionBatch {
   WriteId last_write_id() const { return WriteId(first_write_id_.value() + std::ssize(txns_) - 1); }
   size_t unused() const { return txns_.size() - used_; }
   // The transaction that Next will return after `skipped` others. It still counts as unused.
-  std::shared_ptr<TransactionCore> Peek(size_t skipped) const;
+  const std::shared_ptr<RemoteTransaction>& Peek(size_t skipped) const {
+    return txns_[used_ + skipped];
+  }
   // There must be an unused one.
   std::unique_ptr<Transaction> Next() { return std::make_unique<Transaction>(txns_[used_++]); }
+  RemoteTransaction& Current() const { return *txns_[used_ - 1]; }  // the last that Next returned
+  // Speeds up the commits of the next `count`; see RemoteTransaction::SendCommits.
+  void SendCommits(size_t count);
   // Locks further partitions, unless that needs a wait, which could deadlock. A commit conflicts if
   // one of them was overwritten before.
   absl::StatusOr<bool> TryLock(const std::vector<std::string>& partitions);

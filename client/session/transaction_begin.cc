@@ -187,6 +187,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::Adopt(
   std::shared_ptr<RemoteTransaction> txn(new RemoteTransaction(
       std::move(session), std::move(lease), mode, CommitSeq(opened.snapshot_seq())));
   txn->server_checks_reads_ = opened.checks_reads();
+  txn->server_orders_commits_ = opened.orders_commits();
   return txn;
 }
 

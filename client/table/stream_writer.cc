@@ -11,12 +11,14 @@
 #include <arrow/util/byte_size.h>
 
 #include "client/session/lease.h"
+#include "client/session/remote_transaction.h"
 #include "client/session/session_clock.h"
 #include "client/session/session_impl.h"
 #include "client/session/transaction_batch.h"
 #include "client/table/row_locks.h"
 #include "client/table/statement.h"
 #include "skep/errors.h"
+#include "storage/base/counted.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -158,6 +160,8 @@ class StreamWriter::Impl {
     for (; count < all.size() && !statement_->outgrew_batch(); ++count) {
       SKEP_RETURN_IF_ERROR(statement_->Continue(batch_->Peek(count)));
       SKEP_RETURN_IF_ERROR(all[count].insert());
+      const std::string& from = count == 0 ? position_ : all[count - 1].position;
+      SKEP_RETURN_IF_ERROR(MovePosition(*batch_->Peek(count), from, all[count].position));
     }
     SKEP_RETURN_IF_ERROR(statement_->Finish().status());
     return count;
@@ -168,6 +172,7 @@ class StreamWriter::Impl {
   absl::StatusOr<bool> CommitTogether(std::span<const StreamTransaction> all, size_t* committed) {
     const absl::StatusOr<size_t> written = WriteAhead(all);
     absl::Status status = written.status();
+    if (status.ok()) batch_->SendCommits(*written);
     for (size_t i = 0; status.ok(); ++i) {
       if (i == *written) {
         if (IsSpent()) EndBatch();
@@ -176,6 +181,8 @@ class StreamWriter::Impl {
       txn_ = batch_->Next();
       status = CommitFinished(all[i].position);
       if (status.ok()) ++*committed;
+      if (ReasonOf(status) == ErrorReason::kOutcomeUnknown && i + 1 < *written)
+        status = Annotate(status, "the last " + Counted(*written - i, "commit") + " got no reply");
     }
     if (txn_ == nullptr) txn_ = batch_->Next();  // so that the files are left as they were flushed
     const ErrorReason reason = ReasonOf(status);
@@ -317,14 +324,18 @@ class StreamWriter::Impl {
 
   absl::Status TryCommit(const std::string& position) {
     SKEP_RETURN_IF_ERROR(statement_->Finish().status());
+    SKEP_RETURN_IF_ERROR(MovePosition(batch_->Current(), position_, position));
     return CommitFinished(position);
   }
 
+  absl::Status MovePosition(RemoteTransaction& txn,
+                            const std::string& from,
+                            const std::string& to) {
+    if (options_.source.empty()) return absl::OkStatus();
+    return txn.SetCommitProperty(table_, SourcePositionKey(options_.source), to, from);
+  }
+
   absl::Status CommitFinished(const std::string& position) {
-    if (!options_.source.empty()) {
-      SKEP_RETURN_IF_ERROR(txn_->CompareAndSetCommitProperty(
-          table_, SourcePositionKey(options_.source), position_, position));
-    }
     SKEP_RETURN_IF_ERROR(txn_->Commit());
     txn_.reset();
     partitions_.clear();

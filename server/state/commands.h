@@ -119,6 +119,7 @@ struct CommitTxn {
   std::vector<std::pair<TableId, std::string>> used_directories;
   std::vector<TableAlteration> alterations;
   std::vector<TableReads> read_set = {};  // a change since the snapshot is a conflict
+  TxnId after = {};                       // must be committed, unless it is none
 };
 // A partition that a transaction names and the catalog does not list under that name.
 struct PartitionCheck {

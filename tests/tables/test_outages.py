@@ -94,6 +94,20 @@ class Outages(StreamTest):
             self.finish(process)
             self.assertEqual(self.keys(table), sent)
 
+    def test_commits_that_are_sent_together_survive_kills_in_order(self):
+        table, rows = self.create("k int"), 2000
+        process = self.start("ingest", table, "--commit-every", 1, "--timeout", "2m")
+        process.stdin.write(b"k\n")
+        for first in range(0, rows, 500):
+            process.stdin.write("".join(f"{k}\n" for k in range(first, first + 500)).encode())
+            wait_for(lambda first=first: len(self.keys(table)) > first, "a commit")
+            with self.outage(signal.SIGKILL):
+                pass
+            keys = self.keys(table)
+            self.assertEqual(keys, list(range(len(keys))))
+        self.finish(process)
+        self.assertEqual(self.keys(table), list(range(rows)))
+
     def test_it_gives_up_after_the_timeout_and_says_what_is_committed(self):
         table = self.create("k int")
         process = self.start("ingest", table, "--commit-every", 1, "--timeout", "3s")

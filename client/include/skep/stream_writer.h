@@ -77,7 +77,8 @@ class StreamWriter {
   // Transaction::Commit; WRITE_CONFLICT if another writer has moved the source's position.
   absl::Status Commit(const std::string& position = "");
   // Writes and commits each in turn, up to the first error, and counts them in `committed`. It is
-  // faster than single commits, because those of one batch share a stripe and a sync.
+  // faster than single commits, because those of one batch share a stripe and a sync. After
+  // OUTCOME_UNKNOWN, any number of the next ones may be committed too, but none out of order.
   absl::Status CommitEach(std::span<const StreamTransaction> transactions, size_t* committed);
   void Abort();
   // Call this every second or so while there is nothing to write.

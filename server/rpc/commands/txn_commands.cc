@@ -239,6 +239,7 @@ void ToProto(const state::OpenedTxns& from, v1::OpenTransactionsResponse* to) {
   to->set_snapshot_seq(from.snapshot_seq.value());
   ToProto(from.timeout, to->mutable_txn_timeout());
   to->set_checks_reads(true);
+  to->set_orders_commits(true);
   for (const auto& [source, txn] : from.replicated) {
     auto* out = to->add_replicated();
     out->set_source_txn_id(source.value());
@@ -314,6 +315,7 @@ absl::StatusOr<state::CommitTxn> FromProto(const v1::CommitTransactionRequest& f
       command.source,
       SourceFromProto(from.replication_policy(), from.source_txn_id(), from.txn_id()));
   command.txn = TxnId(from.txn_id());
+  command.after = TxnId(from.after_txn_id());
   command.write_set.reserve(from.write_set_size());
   for (int i = 0; i < from.write_set_size(); ++i) {
     SKEP_ASSIGN_OR_RETURN(state::TableWrites writes,

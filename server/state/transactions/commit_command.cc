@@ -450,6 +450,10 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
         "commit",
         "an operator released one of its locks by force (R-22); abort it and run it again");
   }
+  if (!command.after.is_none() && !s.IsCommitted(command.after)) {
+    return TxnMayNot(
+        id, "commit", fmt::format("transaction {} must be committed first", command.after.value()));
+  }
   SKEP_RETURN_IF_ERROR(CheckNoLockWaits(s, id));
   SKEP_ASSIGN_OR_RETURN(const auto declared, ResolveDeclared(s, *txn, command.write_set));
   SKEP_ASSIGN_OR_RETURN(const auto property_tables, ResolveProperties(s, *txn, command.properties));

@@ -25,6 +25,25 @@ TEST_F(TransactionCallsTest, ATransactionIsOpenedWritesAndCommits) {
   EXPECT_EQ(answer.transaction().state(), v1::TRANSACTION_STATE_COMMITTED);
 }
 
+TEST_F(TransactionCallsTest, ACommitMayDependOnAnother) {
+  const auto commit_after = [&](int64_t txn, int64_t other) {
+    v1::CommitTransactionRequest request;
+    request.set_txn_id(txn);
+    request.set_after_txn_id(other);
+    v1::CommitTransactionResponse response;
+    return Call(&Txns::CommitTransaction, *txns_, request, &response);
+  };
+  const int64_t first = OpenTxn(), second = OpenTxn(), aborted = OpenTxn();
+  v1::AbortTransactionsRequest abort;
+  abort.add_txn_ids(aborted);
+  v1::AbortTransactionsResponse response;
+  ASSERT_THAT(Call(&Txns::AbortTransactions, *txns_, abort, &response), IsOk());
+  for (const int64_t other : {first, second, aborted, aborted + 1, int64_t{-1}})
+    EXPECT_THAT(commit_after(second, other), HasReason(ErrorReason::kOperationNotAllowed));
+  ASSERT_THAT(Commit(first), IsOk());
+  EXPECT_THAT(commit_after(second, first), IsOk());
+}
+
 TEST_F(TransactionCallsTest, AReaderSeesTheListOfItsSnapshot) {
   CreateTable("orders");
   const int64_t writer = OpenTxn();
