@@ -41,14 +41,15 @@ CLI::Option* AddSpan(CLI::App& command,
 // The program, or a word such as `show` that another must follow.
 class CommandGroup {
  public:
-  CommandGroup(CLI::App& app, const Choose& choose) : app_(app), choose_(choose) {}
+  CommandGroup(CLI::App& app, const std::vector<std::string>& arguments, const Choose& choose)
+      : app_(app), arguments_(arguments), choose_(choose) {}
 
   CLI::App& app() const { return app_; }
   CommandGroup Group(const std::string& name) const {
-    return {*app_.get_subcommand(name), choose_};
+    return {*app_.get_subcommand(name), arguments_, choose_};
   }
   CommandGroup AddGroup(const std::string& name, const std::string& help) const {
-    return {*app_.add_subcommand(name, help)->require_subcommand(1), choose_};
+    return {*app_.add_subcommand(name, help)->require_subcommand(1), arguments_, choose_};
   }
 
   struct Nothing {
@@ -63,6 +64,7 @@ class CommandGroup {
            const Define& define = {},
            Finish finish = {}) const {
     CLI::App* command = app_.add_subcommand(name, help);
+    if (!NeedsOptions(name)) return;
     auto options = std::make_shared<Options>();
     define(*command, *options);
     const std::string words = app_.get_parent() == nullptr ? name : app_.get_name() + " " + name;
@@ -73,7 +75,10 @@ class CommandGroup {
   }
 
  private:
+  bool NeedsOptions(const std::string& name) const;
+
   CLI::App& app_;
+  const std::vector<std::string>& arguments_;
   const Choose& choose_;
 };
 

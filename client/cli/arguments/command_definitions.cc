@@ -1,5 +1,7 @@
 #include "client/cli/arguments/command_definitions.h"
 
+#include <algorithm>
+
 #include <CLI/CLI.hpp>
 
 #include "client/cli/arguments/command_builder.h"
@@ -354,8 +356,18 @@ void DefineTrash(const CommandGroup& app) {
 
 }  // namespace
 
-void DefineCommands(CLI::App& program, const Choose& choose) {
-  const CommandGroup app(program, choose);
+bool CommandGroup::NeedsOptions(const std::string& name) const {
+  return std::ranges::any_of(arguments_, [&](const std::string& word) {
+    // These two describe all commands.
+    return AsciiEqualsIgnoreCase(word, name) || AsciiEqualsIgnoreCase(word, "completion") ||
+           AsciiEqualsIgnoreCase(word, "man");
+  });
+}
+
+void DefineCommands(CLI::App& program,
+                    const std::vector<std::string>& arguments,
+                    const Choose& choose) {
+  const CommandGroup app(program, arguments, choose);
   app.Add<Status>("status", "Shows the server's status.\n\nExample:\n  skepctl status --json\n");
   DefineShow(app);
   DefineExplain(app);

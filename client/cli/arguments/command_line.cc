@@ -351,7 +351,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
     invocation.command = std::move(command);
     invocation.words = std::move(words);
   };
-  DefineCommands(app, choose);
+  DefineCommands(app, arguments, choose);
   GroupCommands(app);
   app.footer(kFooter);
   if (std::optional<CommandLineAnswer> answer = CheckWords(app, arguments)) return *answer;
