@@ -98,7 +98,11 @@ class Bundle:
                   "-o", stubs)
         self.link(stubs)
         output_of("patchelf", "--replace-needed", late[0], stubs.name, program)
-        output_of("patchelf", *(word for name in late[1:] for word in ("--remove-needed", name)), program)
+        # The loader searches the libraries in their order, and all of them use the C library.
+        first = ["libpthread.so.0", "libc.so.6"]
+        output_of("patchelf", *(word for name in late[1:] + first for word in ("--remove-needed", name)), program)
+        for name in reversed(first):
+            output_of("patchelf", "--add-needed", name, program)
 
     def copy(self, candidates: Iterable[Path], target: Path) -> None:
         source = next((file.resolve() for file in candidates if file.exists()), None)

@@ -10,8 +10,10 @@ from elftools.elf.elffile import ELFFile
 
 SYMBOL, RELOCATION, SEGMENT = struct.Struct("<IBBHQQ"), struct.Struct("<QIIq"), struct.Struct("<IIQQQQQQ")
 STT_OBJECT, STT_FUNC, SHN_LORESERVE = 1, 2, 0xFF00
-R_X86_64_64, R_X86_64_GLOB_DAT, R_X86_64_RELATIVE = 1, 6, 8
+R_X86_64_NONE, R_X86_64_64, R_X86_64_GLOB_DAT, R_X86_64_RELATIVE = 0, 1, 6, 8
 PT_NULL, PT_LOAD, PF_X, PF_R = 0, 1, 1, 4
+# Each library looks for these in all the others, in case the program uses gprof or transactional memory.
+NEVER_DEFINED = {"__gmon_start__", "_ITM_registerTMCloneTable", "_ITM_deregisterTMCloneTable"}
 
 
 class Symbol(NamedTuple):
@@ -47,6 +49,8 @@ class Binary:
             is_own = symbol.is_defined and symbol.kind in (STT_OBJECT, STT_FUNC) and symbol.name in names
             if is_own and kind in (R_X86_64_64, R_X86_64_GLOB_DAT):
                 RELOCATION.pack_into(self.data, offset, place, R_X86_64_RELATIVE, 0, symbol.address + addend)
+            elif kind == R_X86_64_GLOB_DAT and symbol.name in NEVER_DEFINED:
+                RELOCATION.pack_into(self.data, offset, place, R_X86_64_NONE, 0, 0)
 
     def join_read_only_segments(self) -> None:
         """As the linker's `-z noseparate-code` does."""
