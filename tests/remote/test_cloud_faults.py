@@ -132,6 +132,18 @@ class FlatAzureFaults(AzureFaults):
         self.warehouse.put(place + "-RenamePending.json", b'{"NewFolderName": "elsewhere/t"}')
         self.fails("has not finished renaming", "dump", place)
 
+    def test_nor_is_its_new_place(self) -> None:
+        for name, target in (("near", "d.db/half"), ("far", "e.db/half"), ("top", "half")):
+            place = self.uri(self.table_with(1))
+            half, journal = f"{self.warehouse.root}/{target}", place + "-RenamePending.json"
+            self.warehouse.put(half + "/delta_0000001_0000001_0000/_orc_acid_version", b"2")
+            self.warehouse.put(journal, json.dumps({"NewFolderName": path_of(half)[1:]}).encode())
+            self.fails("has not finished renaming", "dump", half)
+            self.stop_daemon()  # which trusts a listing for ten seconds
+            self.start_daemon()
+            self.fails("has not finished renaming", "register", "table", f"d.{name}", half)
+            self.warehouse.request("DELETE", path_of(journal))
+
 
 class DataLakeFaults(AzureFaults):
     writes = frozenset({"PUT", "PUT block", "PUT blocklist", "PUT resource", "PUT x-ms-copy-source", "PUT x-ms-rename-source",

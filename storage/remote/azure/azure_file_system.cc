@@ -37,28 +37,14 @@ class HadoopConventions final : public ForwardingFileSystem {
 
   absl::StatusOr<std::vector<DirEntry>> List(const std::string& dir) override {
     if (is_flat_ && !ObjectKey(dir).empty() && !WasJustListed(ParentPath(dir)))
-      SKEP_RETURN_IF_ERROR(ReadJournal(Encode(dir).append(kJournalSuffix)));
-    SKEP_ASSIGN_OR_RETURN(std::vector<DirEntry> stored, ForwardingFileSystem::List(dir));
-    std::vector<DirEntry> entries;
-    for (DirEntry& entry : stored) {
-      if (is_flat_ && entry.kind == EntryKind::kFile && entry.name.ends_with(kJournalSuffix)) {
-        SKEP_RETURN_IF_ERROR(ReadJournal(JoinPath(Encode(dir), entry.name)));
-        continue;
-      }
-      if (is_wasb_ && entry.name.ends_with(kFinalDot))
-        entry.name.replace(entry.name.size() - kFinalDot.size(), kFinalDot.size(), ".");
-      entries.push_back(std::move(entry));
-    }
-    std::ranges::stable_sort(entries, {}, &DirEntry::name);
-    const absl::MutexLock lock(&mutex_);
-    if (is_flat_) just_listed_.insert(dir);
-    return entries;
+      SKEP_RETURN_IF_ERROR(FindJournalsOf(dir));
+    return ListAndNoteJournals(dir);
   }
 
   absl::StatusOr<FileInfo> Stat(const std::string& path) override {
     SKEP_ASSIGN_OR_RETURN(const FileInfo info, ForwardingFileSystem::Stat(path));
     if (is_flat_ && info.kind == EntryKind::kDirectory && !ObjectKey(path).empty()) {
-      SKEP_RETURN_IF_ERROR(ReadJournal(Encode(path).append(kJournalSuffix)));
+      SKEP_RETURN_IF_ERROR(FindJournalsOf(path, info));
       SKEP_RETURN_IF_ERROR(CheckUse(path, PathUse::kRead));
     }
     return info;
@@ -94,6 +80,24 @@ class HadoopConventions final : public ForwardingFileSystem {
                        fmt::format("{}; choose another name or partition value", problem));
   }
 
+  absl::StatusOr<std::vector<DirEntry>> ListAndNoteJournals(const std::string& dir) {
+    SKEP_ASSIGN_OR_RETURN(std::vector<DirEntry> stored, ForwardingFileSystem::List(dir));
+    std::vector<DirEntry> entries;
+    for (DirEntry& entry : stored) {
+      if (is_flat_ && entry.kind == EntryKind::kFile && entry.name.ends_with(kJournalSuffix)) {
+        SKEP_RETURN_IF_ERROR(ReadJournal(JoinPath(Encode(dir), entry.name)));
+        continue;
+      }
+      if (is_wasb_ && entry.name.ends_with(kFinalDot))
+        entry.name.replace(entry.name.size() - kFinalDot.size(), kFinalDot.size(), ".");
+      entries.push_back(std::move(entry));
+    }
+    std::ranges::stable_sort(entries, {}, &DirEntry::name);
+    const absl::MutexLock lock(&mutex_);
+    if (is_flat_) just_listed_.insert(dir);
+    return entries;
+  }
+
   // Like the drivers, this finds a journal by a listing of the parent or a look at the directory.
   // Unlike them it does not finish the rename, because a reader changes nothing.
   absl::Status ReadJournal(const std::string& journal) {
@@ -104,6 +108,35 @@ class HadoopConventions final : public ForwardingFileSystem {
     renames_.erase(journal);
     const std::string key = ObjectKey(journal);
     if (to) renames_[journal] = {key.substr(0, key.size() - kJournalSuffix.size()), *to};
+    return absl::OkStatus();
+  }
+
+  // A rename moves the marker last, so a directory without one may be a table's new place.
+  absl::Status FindJournalsOf(const std::string& dir, std::optional<FileInfo> info = {}) {
+    SKEP_RETURN_IF_ERROR(ReadJournal(Encode(dir).append(kJournalSuffix)));
+    const std::string name = BaseName(dir);
+    if (name.starts_with('.') || name.find('=') != name.npos) return absl::OkStatus();  // no table
+    if (const auto found = info ? *info : container_->Stat(Encode(dir)); found.ok()) info = *found;
+    return info && info->modified == Timestamp() ? SearchWarehouse(dir) : absl::OkStatus();
+  }
+
+  // Lists the directories in which the table at `dir` may have been before.
+  absl::Status SearchWarehouse(const std::string& dir) {
+    const std::string parent = ParentPath(dir);
+    std::vector<std::string> places = {parent.ends_with(".db") ? ParentPath(parent) : parent};
+    const std::string all = JoinPath(places.front(), "*.db");
+    if (WasJustListed(all)) return absl::OkStatus();
+    for (size_t i = 0; i < places.size(); ++i) {
+      if (FindRename(ObjectKey(Encode(places[i])))) continue;  // it cannot be listed
+      const absl::StatusOr<std::vector<DirEntry>> entries = ListAndNoteJournals(places[i]);
+      if (!IsDenied(entries.status())) SKEP_RETURN_IF_ERROR(IgnoreNotFound(entries.status()));
+      if (i > 0 || !entries.ok()) continue;
+      for (const DirEntry& entry : *entries) {
+        if (entry.name.ends_with(".db")) places.push_back(JoinPath(places.front(), entry.name));
+      }
+    }
+    const absl::MutexLock lock(&mutex_);
+    just_listed_.insert(all);
     return absl::OkStatus();
   }
 
