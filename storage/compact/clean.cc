@@ -1,6 +1,7 @@
 #include "storage/compact/clean.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "storage/acid/names.h"
@@ -11,6 +12,7 @@
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/table/for_each.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -96,18 +98,28 @@ absl::Status RemoveRound(fs::FileSystem& fs,
                          CleanReport* report) {
   const std::string& dir = request.directory;
   const TrashBatch batch{request.trash_time.value_or(Timestamp()), reason};
+  std::vector<absl::Status> outcomes(removals.size());
+  std::mutex announcing;
+  const auto remove = [&](size_t i) {
+    const acid::Removal& removal = removals[i];
+    outcomes[i] = CheckHoldsNothingElse(fs, request, removal);
+    if (!outcomes[i].ok()) return absl::OkStatus();
+    if (const std::lock_guard lock(announcing); request.before_removal)
+      SKEP_RETURN_IF_ERROR(request.before_removal(removal));
+    outcomes[i] =
+        request.trash_time ? MoveToTrash(fs, dir, removal.name, batch) : Remove(fs, dir, removal);
+    return absl::OkStatus();
+  };
+  if (removals.empty()) return absl::OkStatus();
+  SKEP_RETURN_IF_ERROR(remove(0));  // alone, because it creates the batch
+  SKEP_RETURN_IF_ERROR(
+      table::ForEachRequest(dir, removals.size() - 1, [&](size_t i) { return remove(i + 1); }));
   const size_t removed_before = report->removed.size();
-  for (const acid::Removal& removal : removals) {
-    absl::Status status = CheckHoldsNothingElse(fs, request, removal);
-    if (status.ok()) {
-      if (request.before_removal) SKEP_RETURN_IF_ERROR(request.before_removal(removal));
-      status =
-          request.trash_time ? MoveToTrash(fs, dir, removal.name, batch) : Remove(fs, dir, removal);
-    }
-    if (status.ok() || absl::IsNotFound(status)) {
-      report->removed.push_back(removal);
+  for (size_t i = 0; i < removals.size(); ++i) {
+    if (outcomes[i].ok() || absl::IsNotFound(outcomes[i])) {
+      report->removed.push_back(removals[i]);
     } else {
-      report->failed.push_back({.removal = removal, .status = status});
+      report->failed.push_back({.removal = removals[i], .status = outcomes[i]});
     }
   }
   if (report->removed.size() == removed_before) return absl::OkStatus();

@@ -46,7 +46,7 @@ struct CleanRequest {
   // The compaction wrote something, so a directory without bases and deltas is not the table's.
   bool expect_output = false;
   // Called before each removal; an error (no longer the cleaner) ends the pass with it. For tests
-  // also the place to stop.
+  // also the place to stop. On remote storage removals overlap, and the calls take turns.
   std::function<absl::Status(const acid::Removal&)> before_removal;
   // For reading a compaction's output before its inputs are deleted. `poll` is called often
   // meanwhile, if set; an error ends the pass with it.

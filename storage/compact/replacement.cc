@@ -9,6 +9,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/compact/trash/trash.h"
+#include "storage/table/for_each.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -140,9 +141,16 @@ absl::StatusOr<Replacement> ProveReplacement(fs::FileSystem& fs,
   std::map<std::string, const acid::AcidDir*> others;
   for (const acid::AcidDir& listed : listing.dirs) others.emplace(listed.name.name, &listed);
   std::vector<ObsoletePath> obsolete;
-  for (acid::Removal& removal : acid::SelectObsolete(listing, write_ids, visibility, highest)) {
+  auto removals = acid::SelectObsolete(listing, write_ids, visibility, highest);
+  std::vector<absl::StatusOr<table::Manifest>> listed(removals.size());
+  SKEP_RETURN_IF_ERROR(table::ForEachRequest(dir, removals.size(), [&](size_t i) {
+    listed[i] = table::ListInputFiles(fs, dir, {removals[i].name});
+    return fs::IgnoreNotFound(listed[i].status());
+  }));
+  for (size_t i = 0; i < removals.size(); ++i) {
+    acid::Removal& removal = removals[i];
     const auto node = others.extract(removal.name);
-    absl::StatusOr<table::Manifest> files = table::ListInputFiles(fs, dir, {removal.name});
+    absl::StatusOr<table::Manifest>& files = listed[i];
     if (absl::IsNotFound(files.status()) &&
         absl::IsNotFound(fs.Stat(fs::JoinPath(dir, removal.name)).status())) {
       continue;
