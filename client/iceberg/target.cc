@@ -15,8 +15,8 @@
 #include "storage/base/text.h"
 #include "storage/format/file_errors.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/places.h"
 #include "storage/model/properties/ownership.h"
 
 namespace skep::iceberg {
@@ -100,7 +100,7 @@ class TargetOpener {
     target_.metadata = TableMetadata::New(files().UriOf(""));
     SKEP_RETURN_IF_ERROR(client::CheckWarehouse(session_, source_.fs(), {location}));
     if (options_.location.empty() ||
-        options_.location == fs::SpelledAsInside(options_.location, location).value_or(location))
+        options_.location == SpelledAsInside(options_.location, location).value_or(location))
       return absl::OkStatus();
     if (target_.rest == nullptr)
       return RefuseTarget(options_, "is at " + location + "; leave out --location");

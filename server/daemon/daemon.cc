@@ -47,10 +47,6 @@ Daemon::Daemon(const Settings& settings,
   facts_.store_path = term_ != nullptr ? WithoutPassword(settings.store.url) : settings.store.path;
   facts_.store_id = store_->id();
   facts_.warehouse_roots = settings.warehouse.roots;
-  // A configuration that cannot be read is reported when HDFS is used.
-  const auto hadoop = fs::remote::ReadHadoopConfig().value_or(fs::remote::HadoopConfig());
-  facts_.other_spellings =
-      std::bind_front(fs::remote::OtherSpellings, fs::remote::ReadMountTables(hadoop));
   facts_.txn_timeout = settings.txn.timeout;
   facts_.max_replica_lag = settings.monitor.max_replica_lag;
   facts_.has_max_replica_lag = settings.monitor.has_max_replica_lag;
@@ -107,6 +103,11 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   }
   loop::LoopServer::Options options = LoopOptions(settings_);
   options.core.state.trash_retention = [this] { return trash_retention_.load(); };
+  // A configuration that cannot be read is reported when HDFS is used.
+  auto views = fs::remote::ReadMountTables(
+      fs::remote::ReadHadoopConfig().value_or(fs::remote::HadoopConfig()));
+  if (!views.empty())
+    options.core.state.aliases_of = std::bind_front(fs::remote::OtherSpellings, std::move(views));
   options.transport.admit_stream = std::bind_front(&access::Guard::AdmitStream, guard_.get());
   absl::StatusOr<std::unique_ptr<loop::LoopServer>> server =
       loop::LoopServer::Open(options, *store, clock_);

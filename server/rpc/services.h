@@ -42,8 +42,6 @@ struct ServerFacts {
   std::string restore_report;  // set while it keeps the initiator and the cleaner off
   bool reload_failed = false;
   std::optional<Timestamp> certificate_expiry;
-  // The other names that ViewFS gives to a location or a part of it. May be empty; does no I/O.
-  std::function<std::vector<std::string>(const std::string&)> other_spellings;
 };
 
 // What the services stand on. All must outlive them; `facts` is used on the loop's thread.

@@ -169,33 +169,14 @@ void MakeDirectory(const Creation& change) {
   });
 }
 
-absl::Status ChooseLocation(const state::State& state, Change<state::CreateTable>& change) {
-  constexpr size_t kMostOccupied = 100;  // another table may lie around them all
-  state::CreateTable& command = change.command;
-  // The catalog answers a repeated request, and refuses a name that is taken.
-  const bool exists = state.catalog().FindTable(command.name) != nullptr;
-  for (;; change.occupied.insert(command.location)) {
-    if (!change.default_location.empty()) {
-      command.location = state.catalog().FreeDefaultLocation(
-          command.name, change.default_location, change.occupied);
-    }
-    if (exists) return absl::OkStatus();
-    absl::Status free =
-        CheckOtherSpellings(change.dependencies.facts, state, command.location, command.external);
-    if (free.ok() || change.default_location.empty() || !command.write_id.is_none() ||
-        change.occupied.size() >= kMostOccupied)
-      return free;
-  }
-}
-
 void ReserveForCreation(const Creation& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
         state::CreateTable& command = change->command;
         if (!change->occupied.empty()) state.catalog().DropReservation(command.name);
-        if (change->reserved = ChooseLocation(state, *change); !change->reserved.ok()) {
-          change->info = change->reserved;
-          return;
+        if (!change->default_location.empty()) {
+          command.location = state.catalog().FreeDefaultLocation(
+              command.name, change->default_location, change->occupied);
         }
         change->reserved = state.catalog().Reserve(
             {command.name, command.location, command.request, "", command.external}, now, unit);
@@ -280,10 +261,7 @@ void RecallAbortedWrites(const state::State& state, const Registration& change) 
 void ReserveForRegistration(const Registration& change) {
   change->dependencies.port.Run(
       [change](state::State& state, state::Now now, state::Unit& unit) {
-        change->reserved =
-            CheckOtherSpellings(change->dependencies.facts, state, change->command.location);
-        if (change->reserved.ok())
-          change->reserved = state.catalog().Reserve(change->command, now, unit);
+        change->reserved = state.catalog().Reserve(change->command, now, unit);
         RecallAbortedWrites(state, change);
       },
       [change](const absl::Status& status) {
@@ -321,8 +299,6 @@ void Inspect(const Registration& change) {
             definition && definition->properties.contains(kFollowedMetastoreProperty)
                 ? absl::OkStatus()
                 : state.catalog().CheckFree(change->command.name, change->command.location);
-        change->reserved.Update(
-            CheckOtherSpellings(change->dependencies.facts, state, change->command.location));
         RecallAbortedWrites(state, change);
       },
       [change](const absl::Status& status) {

@@ -5,8 +5,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
 #include "storage/model/errors.h"
+#include "storage/model/places.h"
 #include "storage/table/inspect/table_links.h"
 
 namespace skep::rpc {
@@ -88,24 +88,12 @@ absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
                                                     std::span<const std::string> roots,
                                                     const std::string& location) {
   SKEP_ASSIGN_OR_RETURN(std::string normal, fs::NormalizeExternalLocation(location));
-  normal = fs::WithSchemeOfRoot(roots, normal);
+  normal = WithSchemeOfRoot(roots, normal);
   const bool inside = fs::IsInsideAny(roots, normal);
   if (!inside && fs::IsUri(normal)) return normal;
   // A link may lead into the warehouse.
   absl::StatusOr<std::string> resolved = ResolveLocation(fs, roots, normal);
   return inside || resolved.ok() ? resolved : normal;
-}
-
-absl::Status CheckOtherSpellings(const ServerFacts& facts,
-                                 const state::State& state,
-                                 const std::string& location,
-                                 bool external) {
-  if (!facts.other_spellings) return absl::OkStatus();
-  for (const std::string& other : facts.other_spellings(location)) {
-    SKEP_RETURN_IF_ERROR(Annotate(state.catalog().CheckFree({}, other, external),
-                                  fmt::format("ViewFS also shows {} at {}", location, other)));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace skep::rpc

@@ -5,8 +5,6 @@
 
 #include <absl/status/statusor.h>
 
-#include "server/rpc/services.h"
-#include "server/state/catalog/catalog.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/names.h"
 
@@ -30,12 +28,5 @@ absl::StatusOr<std::string> ResolveLocation(fs::FileSystem& fs,
 absl::StatusOr<std::string> ResolveExternalLocation(fs::FileSystem& fs,
                                                     std::span<const std::string> roots,
                                                     const std::string& location);
-
-// The catalog compares locations as text, so it misses a table that has the directory under another
-// name of ViewFS. Errors: kLocationNotAllowed.
-absl::Status CheckOtherSpellings(const ServerFacts& facts,
-                                 const state::State& state,
-                                 const std::string& location,
-                                 bool external = false);
 
 }  // namespace skep::rpc

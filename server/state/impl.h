@@ -87,7 +87,7 @@ struct State::Impl {
   state::ViewLocks view_locks;
   NotificationLog notifications{options.notifications};
   Recorder recorder{*this};
-  Registry registry{std::bind_front(&Recorder::Watch, &recorder)};
+  Registry registry{std::bind_front(&Recorder::Watch, &recorder), options.aliases_of};
   FileRecords files;
   TableHistory history;
   std::optional<MonoTime> clock_behind_since;  // behind the times of the history

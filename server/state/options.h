@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/state/commands.h"
 #include "server/state/notifications/notification_log.h"
@@ -49,6 +50,8 @@ struct Options {
     return std::chrono::milliseconds(0);
   };
   NotificationLog::Limits notifications = {};
+  // The other names that ViewFS gives to a location or a part of it. It does no I/O.
+  std::function<std::vector<std::string>(const std::string&)> aliases_of = {};
   // The key of the table's attachment that a partition's fields refer to; empty if there is none.
   std::string (*attachment_named_by)(std::string_view fields) = [](std::string_view) {
     return std::string();

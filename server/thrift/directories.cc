@@ -14,8 +14,8 @@
 #include "storage/base/text.h"
 #include "storage/compact/trash/trash.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
 #include "storage/model/numbered_location.h"
+#include "storage/model/places.h"
 #include "storage/table/catalog/external_directories.h"
 #include "storage/table/for_each.h"
 #include "storage/table/inspect/table_links.h"
@@ -229,7 +229,7 @@ void CreateDirectories(Caller& caller, const Strings& directories) {
   const Environment& environment = caller.environment();
   const size_t threads = std::min(directories.size() / kDirectoriesPerThread + 1, kMostThreads);
   Check(table::RunOnThreads(threads, directories.size(), [&](size_t i) {
-    const std::string directory = fs::WithSchemeOfRoot(environment.roots, directories[i]);
+    const std::string directory = WithSchemeOfRoot(environment.roots, directories[i]);
     return IsInWarehouse(environment, directory) ? environment.fs.CreateDirectories(directory)
                                                  : absl::OkStatus();
   }));

@@ -178,11 +178,8 @@ absl::StatusOr<std::string> RealLocation(FileSystem& fs, const std::string& loca
 }
 
 bool IsInsideAny(std::span<const std::string> roots, const std::string& location) {
-  // On S3 another scheme counts as outside, where nothing is deleted.
-  const bool is_azure = ServiceOf(location) == Service::kAzure;
   return std::ranges::any_of(roots, [&](const std::string& root) {
-    return is_azure ? IsInside(CanonicalUri(root), CanonicalUri(location))
-                    : IsInside(root, location);
+    return IsInside(root, location) || IsInRoot(location, root);
   });
 }
 

@@ -6,15 +6,26 @@
 #include "storage/base/text.h"
 
 namespace skep {
+namespace {
+
+bool Holds(const std::string& outer, const std::string& inner) {
+  return !outer.empty() && inner.starts_with(outer) &&
+         (inner.size() == outer.size() || outer.ends_with('/') || inner[outer.size()] == '/');
+}
+
+}  // namespace
 
 std::string CanonicalUri(const std::string& location) {
   const size_t end = location.starts_with('/') ? location.npos : location.find("://");
   if (end == location.npos) return location;
   const std::string_view scheme = std::string_view(location).substr(0, end);
   if (scheme == "s3a" || scheme == "s3n") return "s3" + location.substr(end);
+  const size_t path = std::min(location.find('/', end + 3), location.size());
+  // A port does not choose the mount table.
+  if (scheme == "viewfs")
+    return location.substr(0, std::min(location.find(':', end + 1), path)) + location.substr(path);
   if (scheme != "abfs" && scheme != "abfss" && scheme != "wasb" && scheme != "wasbs")
     return location;
-  const size_t path = std::min(location.find('/', end + 3), location.size());
   std::string authority = AsciiLower(location.substr(end, path - end));
   if (const size_t service = authority.find(".blob."); service != authority.npos)
     authority.replace(service + 1, 4, "dfs");
@@ -23,11 +34,30 @@ std::string CanonicalUri(const std::string& location) {
 
 bool PlacesOverlap(const std::string& one, const std::string& other) {
   const std::string a = CanonicalUri(one), b = CanonicalUri(other);
-  const auto holds = [](const std::string& outer, const std::string& inner) {
-    return !outer.empty() && inner.starts_with(outer) &&
-           (inner.size() == outer.size() || outer.ends_with('/') || inner[outer.size()] == '/');
-  };
-  return holds(a, b) || holds(b, a);
+  return Holds(a, b) || Holds(b, a);
+}
+
+bool IsInRoot(const std::string& location, const std::string& root) {
+  const std::string place = CanonicalUri(location);
+  return place.starts_with("abfss:") ? Holds(CanonicalUri(root), place) : Holds(root, location);
+}
+
+std::optional<std::string> SpelledAsInside(const std::string& directory,
+                                           const std::string& location) {
+  const std::string top = CanonicalUri(directory), place = CanonicalUri(location);
+  if (!Holds(top, place)) return std::nullopt;
+  return directory + place.substr(top.size());
+}
+
+std::string WithSchemeOfRoot(std::span<const std::string> roots, const std::string& location) {
+  for (const std::string& root : roots) {
+    if (Holds(root, location)) return location;
+  }
+  for (const std::string& root : roots) {
+    const std::optional<std::string> spelled = SpelledAsInside(root, location);
+    if (spelled && *spelled != root) return *spelled;
+  }
+  return location;
 }
 
 }  // namespace skep

@@ -109,11 +109,24 @@ class Tables(ViewTest):
         self.fails("the location of near.t", "register", "table", "d.twin", f"{twin}/t")
         self.fails("the location of near.t", "create", "table", "d.twin", "--columns", "k int", "--location", f"{twin}/t/in")
         self.fails("the location of near.t", "sql", f"CREATE EXTERNAL TABLE d.twin (k int) LOCATION '{HDFS}/near/t'")
-        self.fails("the location of near.t", "move", "table", table, f"{twin}/t")
+        self.fails(f"overlaps {VIEW}/warehouse/near.db/t", "move", "table", table, f"{twin}/t")
         self.fails("the location of near.t", "move", "table", other, f"{twin}/t/in")
         self.fails(f"the location of {other}", "register", "table", "d.twin", f"{HDFS}/real/d.db/{other[2:]}")
+        self.ctl("sql", "CREATE EXTERNAL TABLE d.outer (k int) PARTITIONED BY (p int)")
+        for change in ("SET LOCATION", "ADD PARTITION (p=1) LOCATION"):
+            for place in (f"{twin}/t", f"{HDFS}/near/t/in", "viewfs://cluster:1/warehouse/near.db/t"):
+                self.fails("the location of near.t", "sql", f"ALTER TABLE d.outer {change} '{place}'")
         self.assertEqual(self.place(self.fill("twin.t")), f"{twin}/t.v1")
         self.assertEqual(self.keys(table), [1, 2])
+
+    def test_a_purge_spares_what_another_table_shows_elsewhere(self) -> None:
+        for name in ("shared", "alone"):
+            self.ctl("sql", f"CREATE DATABASE IF NOT EXISTS near; CREATE EXTERNAL TABLE near.{name} (k int) "
+                     f"TBLPROPERTIES ('external.table.purge'='true'); INSERT INTO near.{name} VALUES (1)")
+        self.ctl("sql", f"CREATE EXTERNAL TABLE near.reader (k int) LOCATION '{VIEW}/warehouse/twin.db/shared'; "
+                 "DROP TABLE near.shared PURGE; DROP TABLE near.alone PURGE")
+        wait_for(lambda: "/near/alone" not in self.first.nodes, "the purge")
+        self.assertEqual(self.ctl("sql", "SELECT k FROM near.reader", "-o", "csv"), "k\n1\n")
 
     def test_bad_mount_tables(self) -> None:
         for message, links in (

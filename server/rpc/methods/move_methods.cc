@@ -37,8 +37,6 @@ absl::StatusOr<state::RelocateTable> ReadMove(const v1::PlanMoveRequest& request
 absl::Status CheckReach(const Dependencies& d,
                         const state::RelocationPlan& plan,
                         Context& context) {
-  for (const auto& [from, to] : plan.directories)
-    SKEP_RETURN_IF_ERROR(CheckOtherSpellings(d.facts, context.state, to));
   if (!IsTransactional(plan.table.kind)) return absl::OkStatus();
   const loop::Reach reach = d.reach_of(context.call.call.peer(), context.state);
   for (const auto& [from, to] : plan.directories)

@@ -13,7 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
+#include "storage/model/places.h"
 
 #include "proto/skep/v1/table_service.pb.h"
 
@@ -102,7 +102,7 @@ absl::Status UpdateTable(const Dependencies& d,
     SKEP_ASSIGN_OR_RETURN(const state::TableInfo before, context.state.catalog().GetTable(name));
     std::string& location = command.definition->location;
     if (location != before.row.location)
-      location = fs::WithSchemeOfRoot(d.facts.warehouse_roots, location);
+      location = WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
   const auto change = [name, command](state::State& state,
                                       state::Now now,
@@ -139,7 +139,7 @@ absl::Status SetPartitions(const Dependencies& d,
                           wire::FromProto(request.partitions(i), field));
     std::string& location = command.partitions.back().storage.location;
     SKEP_RETURN_IF_ERROR(NormalizeIfGiven(location, field));
-    location = fs::WithSchemeOfRoot(d.facts.warehouse_roots, location);
+    location = WithSchemeOfRoot(d.facts.warehouse_roots, location);
   }
   for (const std::string& name : request.drop()) {
     SKEP_ASSIGN_OR_RETURN(command.drop.emplace_back(), wire::PartitionFromProto(name, "drop"));

@@ -44,8 +44,7 @@ absl::Status CheckStoredPartition(const Registry& registry,
   // In Hive, p=1 and p=01 of an external table are two partitions.
   if (!HasCatalogPartitions(table.properties)) name = registry.DirectoryOf(table.id, name);
   // Below its table, a partition is spelled as the table is.
-  const std::string top = CanonicalUri(table.location), place = CanonicalUri(storage.location);
-  if (IsInside(place, top)) storage.location = table.location + place.substr(top.size());
+  storage.location = SpelledAsInside(table.location, storage.location).value_or(storage.location);
   if (storage.location == PartitionDirectory(table.location, name)) storage.location.clear();
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(storage.properties));
   if (!IsTransactional(table.kind)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -101,7 +102,7 @@ absl::Status Registry::CheckFree(const TableName& name,
   for (const auto& [other, reservation] : reserved_) {
     if (by.given() && reservation.by.id == by.id) continue;
     if (other == name) return NameTaken(name, "is being registered right now");
-    if (PlacesOverlap(location, reservation.location)) {
+    if (Overlap(location, reservation.location)) {
       return LocationTaken(location,
                            reservation.location,
                            fmt::format("where {} is being registered", other.ToString()));
@@ -122,8 +123,24 @@ absl::Status Registry::CheckNameFree(const TableName& name) const {
   return absl::OkStatus();
 }
 
+std::vector<std::string> Registry::PlacesOf(const std::string& location) const {
+  std::vector<std::string> places = {CanonicalUri(location)};
+  if (!aliases_of_) return places;
+  for (const std::string& alias : aliases_of_(places.front()))
+    places.push_back(CanonicalUri(alias));
+  return places;
+}
+
+bool Registry::Overlap(const std::string& one, const std::string& other) const {
+  return std::ranges::any_of(PlacesOf(one), std::bind_front(PlacesOverlap, other));
+}
+
 bool Registry::IsLeftBehind(const std::string& location) const {
-  const std::string place = CanonicalUri(location);
+  const std::vector<std::string> places = PlacesOf(location);
+  for (const std::string& alias : std::span(places).subspan(1)) {
+    if (locations_.contains(alias)) return true;
+  }
+  const std::string& place = places.front();
   const auto live = locations_.find(place);
   if (live != locations_.end()) return !tables_.at(live->second).row.altered_seq.is_none();
   const auto shared = shared_locations_.find(place);
@@ -131,15 +148,14 @@ bool Registry::IsLeftBehind(const std::string& location) const {
     return !tables_.at(shared->second).row.altered_seq.is_none();
   return std::ranges::any_of(dropped_, [&](const auto& entry) {
     return (entry.second.purge || entry.second.undrop) &&
-           CanonicalUri(entry.second.location) == place;
+           std::ranges::count(places, CanonicalUri(entry.second.location)) > 0;
   });
 }
 
 int Registry::UsersOf(const std::string& location, TableId except) const {
-  const std::string directory = CanonicalUri(location);
   constexpr int kEnough = 3;
   int users = 0;
-  const auto count = [&](const auto& locations) {
+  const auto count = [&](const auto& locations, const std::string& directory) {
     for (std::string_view up = directory; up.find('/') != up.npos;
          up = up.substr(0, up.rfind('/'))) {
       for (auto [it, end] = locations.equal_range(std::string(up)); it != end && users < kEnough;
@@ -151,13 +167,17 @@ int Registry::UsersOf(const std::string& location, TableId except) const {
          ++it)
       users += it->second == except ? 0 : 1;
   };
-  count(locations_);
-  count(shared_locations_);
+  for (const std::string& place : PlacesOf(location)) {
+    count(locations_, place);
+    count(shared_locations_, place);
+  }
   return users;
 }
 
 bool Registry::HasExternalIn(const std::string& directory) const {
-  return FindOverlap(shared_locations_, CanonicalUri(directory)) != shared_locations_.end();
+  return std::ranges::any_of(PlacesOf(directory), [&](const std::string& place) {
+    return FindOverlap(shared_locations_, place) != shared_locations_.end();
+  });
 }
 
 absl::Status Registry::CheckLocation(const TableName& name,
@@ -171,14 +191,15 @@ absl::Status Registry::CheckLocation(const TableName& name,
     }
     return LocationTaken(location, entry->first, "a partition of " + other.name.ToString());
   };
-  const std::string place = CanonicalUri(location);
-  if (const auto used = FindOverlap(locations_, place); used != locations_.end())
-    return taken(used);
-  if (const auto used = FindOverlap(shared_locations_, place);
-      !external && used != shared_locations_.end())
-    return taken(used);
+  for (const std::string& place : PlacesOf(location)) {
+    if (const auto used = FindOverlap(locations_, place); used != locations_.end())
+      return taken(used);
+    if (const auto used = FindOverlap(shared_locations_, place);
+        !external && used != shared_locations_.end())
+      return taken(used);
+  }
   for (const auto& [id, row] : dropped_) {
-    if (!PlacesOverlap(location, row.location)) continue;
+    if (!Overlap(location, row.location)) continue;
     if (const TableRow* was = RowOfDropped(id); was != nullptr && !IsTransactional(was->kind))
       continue;
     return MakeError(

@@ -47,9 +47,12 @@ inline bool KeepsFilesInPlace(const DroppedTableRow& row) {
 // lives; and names held for a registration under way. Confined to the loop thread.
 class Registry {
  public:
+  using AliasesOf = std::function<std::vector<std::string>(const std::string&)>;  // see Options
+
   // `before_change` is not called for Change.
-  explicit Registry(BeforeChange before_change = [](TableId, const std::string&) {})
-      : before_change_(std::move(before_change)) {}
+  explicit Registry(
+      BeforeChange before_change = [](TableId, const std::string&) {}, AliasesOf aliases_of = {})
+      : before_change_(std::move(before_change)), aliases_of_(std::move(aliases_of)) {}
 
   const TableRow* Find(TableId id) const;
   const TableRow* Find(const TableName& name) const;  // not an uncommitted one
@@ -71,6 +74,10 @@ class Registry {
   absl::Status CheckLocation(const TableName& name,
                              const std::string& location,
                              bool external) const;
+  // CanonicalUri of the location, and then of its aliases.
+  std::vector<std::string> PlacesOf(const std::string& location) const;
+  // PlacesOverlap, also through ViewFS.
+  bool Overlap(const std::string& one, const std::string& other) const;
   // As Locations::UsersOf, without the table `except` and its partitions.
   int UsersOf(const std::string& location, TableId except = {}) const;
   // Whether an external table or a partition has its location below `directory`.
@@ -183,6 +190,7 @@ class Registry {
   bool IsBeingUndropped(const TableName& name) const;
 
   BeforeChange before_change_;
+  AliasesOf aliases_of_;
   std::unordered_map<TableId, Table> tables_;
   std::map<TableName, TableId> names_;
   // The keys of these two are from CanonicalUri.

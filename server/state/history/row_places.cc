@@ -231,7 +231,7 @@ class CopyFinder {
 
   bool UsesLeftDirectory(const TableRow& row) const {
     return std::ranges::any_of(copies_.reused, [&](const std::string& left) {
-      const auto overlaps = [&](const std::string& own) { return PlacesOverlap(own, left); };
+      const auto overlaps = [&](const std::string& own) { return s_.registry.Overlap(own, left); };
       return overlaps(row.location) ||
              std::ranges::any_of(s_.registry.Storage(row.id), [&](const auto& partition) {
                return overlaps(partition.second.location);

@@ -31,7 +31,7 @@ bool Locations::IsRetired(const std::string& location) const {
 }
 
 IdSet Locations::AbortedWriteIdsAt(const std::string& location) const {
-  return impl_->retired.AbortedAt(location);
+  return impl_->retired.AbortedAt(impl_->registry.PlacesOf(location));
 }
 
 absl::Status Locations::BeginMove(TableId table, const std::string& target, Unit& unit) {

@@ -86,7 +86,7 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   const Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(command.name);
   if (table == nullptr) return NoSuchTable(command.name);
-  if (PlacesOverlap(command.from, command.to))
+  if (s.registry.Overlap(command.from, command.to))
     return InvalidField("to", "overlaps " + command.from + "; choose another directory");
   if (const Ownership owner(*table); !owner.may_move()) return owner.Refuse(table->name, "move");
   absl::Status suspension = s.CheckNotSuspended(table->id);

@@ -6,6 +6,7 @@
 
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/numbered_location.h"
+#include "storage/model/places.h"
 
 namespace skep::state {
 namespace {
@@ -64,9 +65,13 @@ WriteId RetiredLocations::FirstWriteIdAt(const std::string& location) const {
   return first;
 }
 
-IdSet RetiredLocations::AbortedAt(const std::string& location) const {
-  const auto row = rows_.find(location);
-  return row == rows_.end() ? IdSet() : IdSet::Of(row->second.aborted_write_ids);
+IdSet RetiredLocations::AbortedAt(const std::vector<std::string>& places) const {
+  const RetiredLocationRow* newest = nullptr;
+  for (const auto& [location, row] : rows_) {
+    if (std::ranges::count(places, CanonicalUri(location)) == 0) continue;
+    if (newest == nullptr || row.retired_seq > newest->retired_seq) newest = &row;
+  }
+  return newest == nullptr ? IdSet() : IdSet::Of(newest->aborted_write_ids);
 }
 
 std::vector<std::string> RetiredLocations::Namesakes(const std::string& location) const {

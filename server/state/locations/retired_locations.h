@@ -24,7 +24,7 @@ class RetiredLocations {
   // table must treat them as aborted.
   IdSet Inherit(TableRow& table, Unit& unit);
   WriteId FirstWriteIdAt(const std::string& location) const;
-  IdSet AbortedAt(const std::string& location) const;
+  IdSet AbortedAt(const std::vector<std::string>& places) const;  // from Registry::PlacesOf
   bool Contains(const std::string& location) const { return rows_.contains(location); }
   // Those that differ from `location` at most in their number.
   std::vector<std::string> Namesakes(const std::string& location) const;

@@ -8,16 +8,7 @@
 #include "storage/model/properties/ownership.h"
 
 namespace skep::state {
-namespace {
-
-// As fs::IsInsideAny decides: any of Azure's schemes will do.
-bool IsInRoot(const std::string& location, const std::string& root) {
-  const std::string place = CanonicalUri(location);
-  return place.starts_with("abfss:") ? IsInside(place, CanonicalUri(root))
-                                     : IsInside(location, root);
-}
-
-}  // namespace
+namespace {}  // namespace
 
 std::vector<RootMarker> StoredRootMarkers(const StoredState& stored) {
   std::vector<RootMarker> markers;

@@ -50,7 +50,7 @@ bool HasOnlyFormerReplicas(const State::Impl& s,
                            const std::string& location,
                            const std::set<TableId>& dropping) {
   const auto is_in_way = [&](const TableRow& table, bool is_dropped) {
-    return PlacesOverlap(table.location, location) &&
+    return s.registry.Overlap(table.location, location) &&
            !(is_dropped && Ownership(table).is_followed());
   };
   for (const auto& [name, id] : s.registry.names()) {

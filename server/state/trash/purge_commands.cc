@@ -79,7 +79,7 @@ void State::Impl::KeepForUndrop(TableId id, Now now, Unit& unit) {
 void State::Impl::ForgetKeptAt(const std::string& location, Unit& unit) {
   std::vector<TableId> kept;
   for (const auto& [id, row] : registry.trashed()) {
-    if (KeepsFilesInPlace(row) && PlacesOverlap(row.location, location)) kept.push_back(id);
+    if (KeepsFilesInPlace(row) && registry.Overlap(row.location, location)) kept.push_back(id);
   }
   for (const TableId id : kept) registry.ExpireTrashed(id, unit);
 }

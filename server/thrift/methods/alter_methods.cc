@@ -18,12 +18,12 @@
 #include "storage/base/log.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
 #include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/hive/matching_properties.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/numbered_location.h"
+#include "storage/model/places.h"
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/known_properties.h"
 
@@ -90,7 +90,7 @@ bool IsSameLocation(const Environment& environment, Text given, const TableRow& 
 // A client may send back a table that it read before a rename moved the directory.
 bool IsFormerLocation(Caller& caller, Text given) {
   const std::string location =
-      fs::WithSchemeOfRoot(caller.environment().roots, fs::NormalizeLocation(given).value_or(""));
+      WithSchemeOfRoot(caller.environment().roots, fs::NormalizeLocation(given).value_or(""));
   return IsInWarehouse(caller.environment(), location) &&
          caller.Read(
              [&](const state::State& state) { return state.locations().IsRetired(location); }) &&
@@ -101,7 +101,7 @@ bool IsFormerLocation(Caller& caller, Text given) {
 std::vector<std::string> HoldAtNewLocation(const TableRow& current, TableRow& next) {
   const std::string location = fs::NormalizeLocation(next.location).value_or("");
   if (next.name != current.name || next.location == current.location ||
-      fs::SpelledAsInside(current.location, location) == current.location)
+      SpelledAsInside(current.location, location) == current.location)
     return {};
   return HoldDeletingProperties(next.name, next.properties, [&](const std::string& key) {
     return PropertyIgnoreCase(current.properties, key) != PropertyIgnoreCase(next.properties, key);

@@ -12,9 +12,9 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
-#include "storage/fs/scheme_aliases.h"
 #include "storage/model/hive/hive_storage.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/model/places.h"
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/known_properties.h"
 #include "storage/table/sources.h"
@@ -153,7 +153,7 @@ absl::Status SetStorage(Context& context, const Name& name, const PartitionTerms
                               context.environment.working_directory, *change.location)));
   }
   if (external && changed.location != table.location &&
-      fs::SpelledAsInside(table.location, changed.location) != table.location) {
+      SpelledAsInside(table.location, changed.location) != table.location) {
     for (const std::string& note : HoldDeletingProperties(table.name, changed.properties))
       context.environment.warn(note);
   }
