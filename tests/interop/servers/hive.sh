@@ -1,8 +1,9 @@
 # Apache Hive's Driver with DbTxnManager and MapReduce in local mode, on the metastore SKEP_HIVE_METASTORE. A recipe for
 # tests/interop/servers.sh. HiveSessions.java describes the protocol.
 #
-# SKEP_HIVE_WAREHOUSE is the metastore's warehouse directory. SKEP_HIVE_LOG names a file for Hive's log, to keep it when
-# the server stops.
+# SKEP_HIVE_WAREHOUSE is the metastore's warehouse, as a directory or a URI. For its filesystem, SKEP_HIVE_JARS extends the
+# class path, and SKEP_HIVE_SITE holds more settings, as NAME=VALUE with spaces between them. SKEP_HIVE_LOG names a file
+# for Hive's log, to keep it when the server stops.
 # shellcheck shell=bash disable=SC2034,SC2154
 hive=4.1.0 hadoop=3.4.1
 pin=$hive-$hadoop
@@ -18,12 +19,14 @@ fetch() {
 
 start() {
   need javac "install the package openjdk-17-jdk-headless"
-  local port log="${SKEP_HIVE_LOG:-$state/driver.log}"
+  local port more log="${SKEP_HIVE_LOG:-$state/driver.log}" warehouse="${SKEP_HIVE_WAREHOUSE:?}"
+  [[ "$warehouse" == *://* ]] || warehouse="file:$warehouse"
+  read -ra more <<<"${SKEP_HIVE_SITE:-}"
   port="$(free_ports 1)"
   mkdir "$state/conf" "$state/tmp"
   touch "$log"
   local property site=(
-    hive.metastore.uris="${SKEP_HIVE_METASTORE:?}" hive.metastore.warehouse.dir="file:${SKEP_HIVE_WAREHOUSE:?}"
+    hive.metastore.uris="${SKEP_HIVE_METASTORE:?}" hive.metastore.warehouse.dir="$warehouse" "${more[@]}"
     # Hive ships without transactions, and a site with ACID tables turns them on.
     hive.txn.manager=org.apache.hadoop.hive.ql.lockmgr.DbTxnManager hive.support.concurrency=true
     hive.exec.scratchdir="$state/scratch" hadoop.tmp.dir="$state/tmp"
@@ -53,7 +56,8 @@ start() {
   spawn hive java -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256M \
     -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Djava.io.tmpdir="$state/tmp" \
     --add-opens=java.base/java.{io,lang{,.reflect},net,nio,time,util{,.concurrent{,.atomic},.regex}}=ALL-UNNAMED \
-    -cp "$state/conf:$cache/hive-exec-$hive.jar:$cache/lib/*" "$here/servers/HiveSessions.java" "$port"
+    -cp "$state/conf:$cache/hive-exec-$hive.jar:$cache/lib/*${SKEP_HIVE_JARS:+:$SKEP_HIVE_JARS}" \
+    "$here/servers/HiveSessions.java" "$port"
   wait_for 180 grep -qx listening "$state/hive.log"
   publish SKEP_TEST_HIVE "127.0.0.1:$port"
   publish SKEP_TEST_HIVE_LOG "$log"

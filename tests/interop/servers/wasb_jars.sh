@@ -1,4 +1,4 @@
-# The jars of the WASB driver for Spark 3.5, without those that Spark has. A recipe for tests/interop/servers.sh.
+# The jars of the WASB driver for Spark 3.5 and Hive, without those that they have. A recipe for tests/interop/servers.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
 pin=3.3.4
 maven_excluded=({com.fasterxml.jackson.core,com.google.guava,org.slf4j,org.apache.httpcomponents}:'*')

@@ -28,13 +28,13 @@ class HiveTest(EndpointTest):
     server: dict
 
     @classmethod
-    def start_server(cls, name):
+    def start_server(cls, name, **env):
         log = LOGS / f"{cls.__name__}-{name}.log"
         LOGS.mkdir(parents=True, exist_ok=True)
         log.write_text("")
         return cls.enterClassContext(running(name, env={
             "SKEP_HIVE_METASTORE": f"thrift://127.0.0.1:{cls.port()}", "SKEP_HIVE_LOG": str(log),
-            "SKEP_HIVE_WAREHOUSE": str(cls.home / "warehouse")}))
+            "SKEP_HIVE_WAREHOUSE": str(cls.home / "warehouse"), **env}))
 
     @classmethod
     def setUpClass(cls):
