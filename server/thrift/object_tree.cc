@@ -40,7 +40,7 @@ absl::StatusOr<ObjectTree> ObjectTree::List(fs::FileSystem& fs,
     const auto list = [&](const std::string& path) -> absl::Status {
       SKEP_ASSIGN_OR_RETURN(const auto entries, fs.List(root + path));
       const std::lock_guard lock(mutex);
-      for (const auto& [name, kind] : entries)
+      for (const auto& [name, kind, size] : entries)
         (kind == fs::EntryKind::kDirectory ? next : tree.files_)
             .push_back(fmt::format("{}/{}", path, name));
       return weigh(std::ssize(entries) * kEntryWeight);

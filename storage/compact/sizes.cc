@@ -21,8 +21,8 @@ absl::StatusOr<Sizes> MeasureSelection(fs::FileSystem& fs,
         fs, fs::JoinPath(dir, chosen.name.name), [&](fs::TreeEntry& entry) -> absl::Status {
           entry.skip = acid::IsHiddenName(entry.name);
           if (entry.skip || entry.kind == fs::EntryKind::kDirectory) return absl::OkStatus();
-          SKEP_ASSIGN_OR_RETURN(const fs::FileInfo info, fs.Stat(entry.path));
-          bytes += info.size;
+          SKEP_ASSIGN_OR_RETURN(const int64_t size, fs::SizeOf(fs, entry));
+          bytes += size;
           return absl::OkStatus();
         });
   };

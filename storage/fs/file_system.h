@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,7 +22,10 @@ enum class EntryKind { kFile, kDirectory, kOther };
 struct DirEntry {
   std::string name;
   EntryKind kind = EntryKind::kFile;
-  friend bool operator==(const DirEntry&, const DirEntry&) = default;
+  std::optional<int64_t> size = {};  // of a file, where a listing shows it and Stat is a request
+  friend bool operator==(const DirEntry& a, const DirEntry& b) {
+    return a.name == b.name && a.kind == b.kind;
+  }
 };
 
 struct FileInfo {

@@ -9,6 +9,12 @@
 
 namespace skep::fs {
 
+absl::StatusOr<int64_t> SizeOf(FileSystem& fs, const TreeEntry& entry) {
+  if (entry.size) return *entry.size;
+  SKEP_ASSIGN_OR_RETURN(const FileInfo info, fs.Stat(entry.path));
+  return info.size;
+}
+
 absl::Status WalkTree(FileSystem& fs,
                       const std::string& top,
                       absl::FunctionRef<absl::Status(TreeEntry&)> visit,

@@ -16,6 +16,9 @@ struct TreeEntry : DirEntry {
   bool skip = false;  // set by the visitor to keep the walk out of a directory
 };
 
+// Of a file.
+absl::StatusOr<int64_t> SizeOf(FileSystem& fs, const TreeEntry& entry);
+
 // Turns the failure to list `dir` into the walk's error, or into OK to take `dir` as empty.
 using ListingFailure = std::function<absl::Status(const absl::Status&, const std::string& dir)>;
 

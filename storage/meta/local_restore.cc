@@ -93,7 +93,8 @@ class LocalRestore final : public StagedRestore {
   absl::StatusOr<StateCopy> LoadCopy(bool with_log) {
     SKEP_RETURN_IF_ERROR(EmptyWorkDirectory());
     for (const std::string& directory : PreviousDirectories()) {
-      for (const auto& [name, kind] : fs_.List(directory).value_or(std::vector<fs::DirEntry>())) {
+      for (const auto& [name, kind, size] :
+           fs_.List(directory).value_or(std::vector<fs::DirEntry>())) {
         if (!IsStoreFile(name) || name.ends_with("-shm") || (IsLogFile(name) && !with_log))
           continue;
         SKEP_RETURN_IF_ERROR(
@@ -137,7 +138,7 @@ class LocalRestore final : public StagedRestore {
   // The store and its logs go to a directory beside it. Nothing is deleted.
   absl::Status SetAsideOldStore(const std::string& aside, std::string& report) {
     SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs_.List(directory_));
-    for (const auto& [name, kind] : entries) {
+    for (const auto& [name, kind, size] : entries) {
       if (!IsStoreFile(name)) continue;
       SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(aside));
       SKEP_RETURN_IF_ERROR(

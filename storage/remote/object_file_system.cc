@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
-#include "storage/base/transformed.h"
 #include "storage/fs/location.h"
 
 namespace skep::fs::remote {
@@ -24,8 +23,7 @@ Capabilities ObjectFileSystem::CapabilitiesAt(const std::string& /*path*/) {
 }
 
 absl::StatusOr<std::vector<DirEntry>> ObjectFileSystem::List(const std::string& dir) {
-  SKEP_ASSIGN_OR_RETURN(const std::vector<Child> children, ListChildren({"list", dir}));
-  return Transformed(children, &Child::entry);
+  return ListChildren({"list", dir});
 }
 
 absl::StatusOr<FileInfo> ObjectFileSystem::Stat(const std::string& path) {
@@ -139,23 +137,22 @@ absl::StatusOr<ObjectListing> ObjectFileSystem::ListBelow(const Operation& opera
   return listing;
 }
 
-absl::StatusOr<std::vector<ObjectFileSystem::Child>> ObjectFileSystem::ListChildren(
-    const Operation& operation) {
+absl::StatusOr<std::vector<DirEntry>> ObjectFileSystem::ListChildren(const Operation& operation) {
   SKEP_ASSIGN_OR_RETURN(const ObjectListing listing, ListBelow(operation, ListScope::kChildren));
   const size_t skip = PrefixOf(operation.path).size();
-  std::vector<Child> children;
+  std::vector<DirEntry> children;
   const auto add = [&](const ObjectListing::Object& object) {
     const std::string name = object.key.substr(skip, object.key.find('/', skip) - skip);
-    const EntryKind kind = object.is_marker() ? EntryKind::kDirectory : EntryKind::kFile;
-    if (!name.empty()) children.push_back({{name, kind}, object.size});
+    if (name.empty()) return;
+    children.push_back(object.is_marker() ? DirEntry{name, EntryKind::kDirectory}
+                                          : DirEntry{name, EntryKind::kFile, object.size});
   };
   std::ranges::for_each(listing.objects, add);
   for (const std::string& prefix : listing.prefixes) add({prefix});
   // A directory is listed both by its bare marker and as a prefix.
-  const auto identity = [](const Child& c) { return std::tie(c.entry.name, c.entry.kind); };
+  const auto identity = [](const DirEntry& entry) { return std::tie(entry.name, entry.kind); };
   std::ranges::sort(children, {}, identity);
-  const auto is_same = [&](const Child& a, const Child& b) { return identity(a) == identity(b); };
-  children.erase(std::unique(children.begin(), children.end(), is_same), children.end());
+  children.erase(std::unique(children.begin(), children.end()), children.end());
   return children;
 }
 
@@ -183,8 +180,7 @@ bool ObjectFileSystem::MayListParent(const std::string& path) {
 absl::Status ObjectFileSystem::CheckNameIsFree(const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const auto siblings,
                         ListChildren({"create a file in", ParentPath(path), Access::kWrite}));
-  const auto name_of = [](const Child& child) { return std::string_view(child.entry.name); };
-  if (std::ranges::count(siblings, BaseName(path), name_of) == 0) return absl::OkStatus();
+  if (std::ranges::count(siblings, BaseName(path), &DirEntry::name) == 0) return absl::OkStatus();
   return RemoteError(Failure::kExists, {"create", path}, "it already exists");
 }
 
@@ -209,9 +205,9 @@ absl::Status ObjectFileSystem::Copy(const FileInfo& source,
   if (source.kind == EntryKind::kFile) return store_->Copy(from, source.size, operation);
   SKEP_ASSIGN_OR_RETURN(const auto children, ListChildren({"list", from}));
   SKEP_RETURN_IF_ERROR(store_->PutMarker(operation));
-  for (const auto& [entry, size] : children) {
-    SKEP_RETURN_IF_ERROR(Copy(
-        {.kind = entry.kind, .size = size}, JoinPath(from, entry.name), JoinPath(to, entry.name)));
+  for (const auto& [name, kind, size] : children) {
+    SKEP_RETURN_IF_ERROR(
+        Copy({.kind = kind, .size = size.value_or(0)}, JoinPath(from, name), JoinPath(to, name)));
   }
   return absl::OkStatus();
 }
@@ -227,8 +223,9 @@ absl::Status ObjectFileSystem::Remove(const FileInfo& info, const std::string& p
   SKEP_ASSIGN_OR_RETURN(ObjectListing tree, ListBelow(operation, ListScope::kTree));
   SKEP_RETURN_IF_ERROR(KeepParent(path));
   std::ranges::reverse(tree.objects);  // each marker after its directory's contents
-  SKEP_ASSIGN_OR_RETURN(const bool is_marked, HasBareMarker(operation));
-  if (is_marked) tree.objects.push_back({.key = ObjectKey(path), .is_bare_marker = true});
+  // Only a bare marker gives a directory a time.
+  if (info.modified != Timestamp())
+    tree.objects.push_back({.key = ObjectKey(path), .is_bare_marker = true});
   return store_->DeleteAll(operation, tree.objects);
 }
 

@@ -36,16 +36,11 @@ class ObjectFileSystem : public RemoteFileSystem {
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
 
  private:
-  struct Child {
-    DirEntry entry;
-    int64_t size = 0;
-  };
-
   absl::StatusOr<FileInfo> Head(const Operation& operation);
   absl::StatusOr<bool> HasBareMarker(const Operation& operation);
   // NOT_FOUND unless the path is a directory.
   absl::StatusOr<ObjectListing> ListBelow(const Operation& operation, ListScope scope);
-  absl::StatusOr<std::vector<Child>> ListChildren(const Operation& operation);
+  absl::StatusOr<std::vector<DirEntry>> ListChildren(const Operation& operation);
   absl::StatusOr<FileInfo> Find(const Operation& operation);
   bool MayListParent(const std::string& path);
   absl::Status CheckNameIsFree(const std::string& path);

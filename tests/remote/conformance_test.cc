@@ -198,7 +198,8 @@ TEST_F(Conformance, LateWriterDoesNotBringBackARemovedDirectory) {
 }
 
 TEST_F(Conformance, LargeFileIsCopiedAndReadFromSeveralThreads) {
-  const std::string bytes = Pattern(kSeveralParts);
+  const std::string bytes =
+      Pattern(kSeveralParts * (dir_.starts_with("gs:") ? 2 : 1));  // Google's are larger
   Put("file", bytes);
   ASSERT_THAT(CopyFile(fs_, At("file"), At("copy")), IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(const auto file, fs_.OpenForRead(At("copy")));

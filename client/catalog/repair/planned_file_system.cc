@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<fs::DirEntry>> PlannedFileSystem::List(const std::str
   if (absl::IsNotFound(entries.status()) && IsAddedDirectory(dir)) entries.emplace();
   SKEP_RETURN_IF_ERROR(entries.status());
   std::map<std::string, fs::EntryKind> kinds;
-  for (const auto& [name, kind] : *entries) {
+  for (const auto& [name, kind, size] : *entries) {
     if (!removed_.contains(fs::JoinPath(dir, name))) kinds.emplace(name, kind);
   }
   const std::string prefix = dir + "/";

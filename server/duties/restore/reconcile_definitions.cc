@@ -129,7 +129,7 @@ std::vector<std::string> ExamineIcebergTable(fs::FileSystem& fs,
   }
   int64_t newest = *current;
   std::vector<std::string> candidates;
-  for (const auto& [name, kind] : *entries) {
+  for (const auto& [name, kind, size] : *entries) {
     const int64_t version = IcebergVersionOf(name).value_or(-1);
     if (version <= *current || version < newest) continue;
     if (std::exchange(newest, version) < version) candidates.clear();

@@ -15,7 +15,7 @@ namespace {
 
 std::vector<std::string> Subdirectories(fs::FileSystem& fs, const std::string& parent) {
   std::vector<std::string> paths;
-  for (const auto& [name, kind] : fs.List(parent).value_or(std::vector<fs::DirEntry>())) {
+  for (const auto& [name, kind, size] : fs.List(parent).value_or(std::vector<fs::DirEntry>())) {
     if (kind != fs::EntryKind::kFile && !name.starts_with('.'))
       paths.push_back(fs::JoinPath(parent, name));
   }

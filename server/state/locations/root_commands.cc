@@ -8,7 +8,6 @@
 #include "storage/model/properties/ownership.h"
 
 namespace skep::state {
-namespace {}  // namespace
 
 std::vector<RootMarker> StoredRootMarkers(const StoredState& stored) {
   std::vector<RootMarker> markers;

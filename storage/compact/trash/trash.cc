@@ -392,8 +392,8 @@ absl::StatusOr<int64_t> MeasureBatch(fs::FileSystem& fs,
         entry.kind == fs::EntryKind::kDirectory && resolve(entry.path).value_or("") != entry.path;
     if (entry.kind != fs::EntryKind::kFile || acid::IsHiddenName(entry.name))
       return absl::OkStatus();
-    SKEP_ASSIGN_OR_RETURN(const fs::FileInfo file, fs.Stat(entry.path));
-    bytes += file.size;
+    SKEP_ASSIGN_OR_RETURN(const int64_t size, fs::SizeOf(fs, entry));
+    bytes += size;
     return absl::OkStatus();
   }));
   return bytes;

@@ -59,7 +59,7 @@ absl::StatusOr<std::vector<Generation>> ListGenerations(fs::FileSystem& fs,
                                                         const std::string& archive) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries, fs::ListOrEmpty(fs, archive));
   std::vector<Generation> generations;
-  for (const auto& [name, kind] : entries) {
+  for (const auto& [name, kind, size] : entries) {
     const std::optional<int64_t> number = ParseInt64(name);
     if (!number || *number == INT64_MAX || kind != fs::EntryKind::kDirectory) continue;
     Generation& generation = generations.emplace_back();
@@ -78,7 +78,7 @@ absl::StatusOr<std::vector<Generation>> ListGenerations(fs::FileSystem& fs,
 
 absl::Status ListFiles(fs::FileSystem& fs, Generation& generation) {
   SKEP_ASSIGN_OR_RETURN(const auto directories, fs::ListOrEmpty(fs, generation.path));
-  for (const auto& [name, kind] : directories) {
+  for (const auto& [name, kind, size] : directories) {
     if (kind != fs::EntryKind::kDirectory || !ParseInt64(name)) continue;
     const std::string directory = fs::JoinPath(generation.path, name);
     SKEP_ASSIGN_OR_RETURN(const auto entries, fs::ListOrEmpty(fs, directory));

@@ -13,7 +13,10 @@
 namespace skep::fs::remote {
 namespace {
 
-static_assert(kUploadPartBytes % (256 << 10) == 0, "Google demands this of each part but the last");
+// One part is sent while the next is filled. Together they take the memory of S3's five.
+constexpr size_t kLaterPartBytes = kUploadPartBytes * 5 / 2;
+static_assert((kUploadPartBytes | kLaterPartBytes) % (256 << 10) == 0,
+              "Google demands this of each part but the last");
 
 class GcsUpload final : public Upload {
  public:
@@ -29,6 +32,8 @@ class GcsUpload final : public Upload {
     if (!session_.empty())
       client_.Try({.operation = operation_, .method = "DELETE", .target = session_}).IgnoreError();
   }
+
+  size_t part_bytes() const override { return size_ == 0 ? kUploadPartBytes : kLaterPartBytes; }
 
   // The parts must arrive in order.
   absl::Status Send(std::string part) override {

@@ -38,7 +38,12 @@ absl::Status AddInputFiles(fs::FileSystem& fs,
   for (const fs::DirEntry& entry : *entries) {
     if (acid::IsHiddenName(entry.name)) continue;
     if (acid::ParseFileName(entry.name).kind == acid::FileKind::kFlushLength) continue;
-    SKEP_RETURN_IF_ERROR(AddInputFiles(fs, dir, fs::JoinPath(relative, entry.name), manifest));
+    const std::string below = fs::JoinPath(relative, entry.name);
+    if (entry.size) {
+      manifest->emplace(below, *entry.size);
+    } else {
+      SKEP_RETURN_IF_ERROR(AddInputFiles(fs, dir, below, manifest));
+    }
   }
   return absl::OkStatus();
 }

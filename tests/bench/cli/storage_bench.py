@@ -126,6 +126,11 @@ def write_source(warehouse: AnyWarehouse, daemon: Daemon) -> str:
     return warehouse.root + "/d.db/source"
 
 
+def register(daemon: Daemon, table: str, location: str) -> None:
+    run(daemon.skepctl, "--quiet", "register", "table", table, location)
+    run(daemon.skepctl, "--quiet", "sql", f"SELECT count(*) FROM {table}")  # waits for the new table's check
+
+
 def measure(name: str, warehouse: AnyWarehouse, daemon: Daemon) -> None:
     skepctl, source = [*daemon.skepctl, "--quiet"], write_source(warehouse, daemon)
     files = [f"{delta}/bucket_00000" for delta in warehouse.names(source)]
@@ -141,7 +146,7 @@ def measure(name: str, warehouse: AnyWarehouse, daemon: Daemon) -> None:
     for number in range(ROUNDS + 1):
         table, target = f"d.t{number}", f"{warehouse.root}/d.db/t{number}"
         copies.append(seconds(partial(copy_table, target)))
-        run(skepctl, "register", "table", table, target)
+        register(daemon, table, target)
         compactions.append(seconds(partial(run, skepctl, "compact", table, "--type", "major", "--wait")))
         assert any(name.startswith("base_") for name in warehouse.names(target))
     print(f"{name + ' compaction / download + upload':38} {ratio(copies[1:], compactions[1:])}  "
@@ -165,8 +170,7 @@ def count_requests(build: Path, clean: dict[str, str]) -> None:
             warehouse = make_warehouse(server)
             with mock.patch.dict(os.environ, clean | warehouse.env, clear=True), start_daemon(build, warehouse.root) as daemon:
                 source = write_source(warehouse, daemon)
-                run(daemon.skepctl, "--quiet", "register", "table", "d.t", source)
-                run(daemon.skepctl, "--quiet", "sql", "SELECT count(*) FROM d.t")  # waits for the new table's check
+                register(daemon, "d.t", source)
                 server.log.clear()
                 run(daemon.skepctl, "--quiet", "compact", "d.t", "--type", "major", "--wait")
                 print(f"{name}: {len(server.log)} requests for a compaction", flush=True)

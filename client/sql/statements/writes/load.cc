@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<std::string>> FilesAt(const Environment& environment,
   SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> entries,
                         VisibleEntries(environment.fs, path));
   std::vector<std::string> files;
-  for (const auto& [name, kind] : entries) {
+  for (const auto& [name, kind, size] : entries) {
     if (kind == fs::EntryKind::kDirectory && nested && name.find('=') == std::string::npos) {
       SKEP_ASSIGN_OR_RETURN(const auto inner,
                             FilesAt(environment, fs::JoinPath(path, name), nested));
