@@ -27,7 +27,7 @@ class AzureCases(TableCases):
         self.compact(other, "major")
         self.assertEqual(self.keys(other), [2, 3])
         self.assertRegex(" ".join(self.entries(table, "-alias")), r"^.skep-trash base_0+2_v\d+$")
-        self.assertEqual(self.restored_rows(other, self.uri(table) + "-restored"), 2)
+        self.assertEqual(self.restored_rows(other, alias + "-restored"), 2)
         self.ctl("drop", "table", other, "--purge", "--yes")
         wait_for(lambda: table[2:] + "-alias" not in self.warehouse.names(self.warehouse.root + "/d.db"), "the purge")
 
@@ -78,6 +78,7 @@ class AzuriteTables(AzureCases):
         self.assert_rows(table, rows)
         self.assertEqual(self.entries(table), ["p=Inc[[.]]"])
         self.ctl("check", self.uri(table))
+        self.fails("use wasbs:// for the table", "dump", alias_of(self.uri(table)))
         self.assertEqual(self.restored_rows(table + "/p=Inc.", self.uri(table) + "-restored"), 2)
         copy, exported = self.new_name(), self.warehouse.root + "-exports/dot"
         self.ctl("sql", f"EXPORT TABLE {table} TO '{exported}'; IMPORT TABLE {copy} FROM '{exported}'")

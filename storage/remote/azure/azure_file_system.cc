@@ -26,6 +26,14 @@ constexpr std::string_view kFinalDot = "[[.]]";
 // Beside a directory while a driver moves its blobs one by one.
 constexpr std::string_view kJournalSuffix = "-RenamePending.json";
 
+std::string ForWasb(const std::string& location) {
+  if (location.starts_with("wasb")) return location;
+  const Uri uri = SplitUri(location).value_or(Uri());
+  return fmt::format("wasbs://{}{}",
+                     absl::StrReplaceAll(std::string(uri.authority), {{".dfs.", ".blob."}}),
+                     uri.path);
+}
+
 // The conventions of Hadoop's drivers, on top of a container.
 class HadoopConventions final : public ForwardingFileSystem {
  public:
@@ -90,6 +98,12 @@ class HadoopConventions final : public ForwardingFileSystem {
       }
       if (is_wasb_ && entry.name.ends_with(kFinalDot))
         entry.name.replace(entry.name.size() - kFinalDot.size(), kFinalDot.size(), ".");
+      if (entry.name.ends_with(kFinalDot) && entry.name.find('=') != entry.name.npos) {
+        return RemoteError(Failure::kUnsupported,
+                           {"read", JoinPath(dir, entry.name)},
+                           "WASB wrote this for a value that ends in a dot, which ABFS cannot "
+                           "read; use wasbs:// for the table and in warehouse.roots");
+      }
       entries.push_back(std::move(entry));
     }
     std::ranges::stable_sort(entries, {}, &DirEntry::name);
@@ -173,7 +187,7 @@ class HadoopConventions final : public ForwardingFileSystem {
                                      "let `hadoop fs -ls {}` finish it",
                                      rename.from,
                                      rename.to,
-                                     ParentPath(journal)));
+                                     ForWasb(ParentPath(journal))));
     }
     return absl::OkStatus();
   }
