@@ -131,6 +131,7 @@ absl::Status RemoveRound(fs::FileSystem& fs,
 
 absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& request) {
   SKEP_ASSIGN_OR_RETURN(const Removable found, FindRemovable(fs, request));
+  if (request.trash_time) SKEP_RETURN_IF_ERROR(ForgetFinishedMoves(fs, request.directory));
   CleanReport report{.aborted_write_ids = found.aborted.write_ids,
                      .mixes_aborted = found.aborted.mixed,
                      .unread_originals = found.replaced.unread_originals};

@@ -75,6 +75,15 @@ class Trash(FaultTest):
         self.ctl("register", "table", self.table, self.parent + "/t")
         self.assertEqual(self.keys(self.table), [1, 2, 3])
 
+    def test_a_kill_before_the_cleaners_last_marker(self) -> None:
+        self.ctl("sql", f"INSERT INTO {self.table} VALUES (4, 1)")
+        arrived = self.hang(r"DELETE .*moving\.delta_0+2")
+        self.ctl("compact", f"{self.table}/p=1", "--type", "major")
+        self.kill_daemon(arrived)
+        self.start_daemon()
+        wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", self.table, "--json"), "the cleaner")
+        self.assertEqual([incomplete for _, incomplete in self.batches(self.table)], [False])
+
     def test_a_drop_that_was_killed_while_copying_is_finished_in_its_batch(self) -> None:
         arrived = self.hang("PUT .*trash.*p=2.*/bucket")
         self.ctl("sql", f"DROP TABLE {self.table}")

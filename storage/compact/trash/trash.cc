@@ -291,6 +291,22 @@ absl::Status MoveToTrash(fs::FileSystem& fs,
   return BeginMove(fs, dir, name, batch.PathIn(dir));
 }
 
+absl::Status ForgetFinishedMoves(fs::FileSystem& fs, const std::string& dir) {
+  if (fs.RenamesAtomically(dir)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
+  for (const MarkedBatch& marked : batches) {
+    if (marked.batch.reason == TrashReason::kDropped) continue;
+    const std::string path = marked.batch.PathIn(dir);
+    for (const std::string& name : marked.moving) {
+      // The source is deleted only when all of it has been copied.
+      if (absl::IsNotFound(fs.Stat(fs::JoinPath(dir, name)).status()) &&
+          fs.Stat(fs::JoinPath(path, name)).ok())
+        SKEP_RETURN_IF_ERROR(fs.RemoveFile(MovingMarker(path, name)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status TrashDirectory(fs::FileSystem& fs,
                             const std::string& parent,
                             const std::string& name,

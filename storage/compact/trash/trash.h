@@ -39,6 +39,9 @@ absl::Status MoveToTrash(fs::FileSystem& fs,
                          const std::string& name,
                          const TrashBatch& batch);
 
+// Removes the markers of the cleaner's moves that were interrupted only after their last object.
+absl::Status ForgetFinishedMoves(fs::FileSystem& fs, const std::string& dir);
+
 // Moves the directory of a dropped table or partition, at `name` below `parent`, into a new batch,
 // and syncs. `write_ids` are stored beside it, in NAME.write-ids. With them, a move that was
 // interrupted is finished in the batch where it began.
