@@ -15,6 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/places.h"
 #include "storage/model/remedy.h"
 #include "storage/model/table.h"
 #include "storage/table/partition_walk.h"
@@ -132,6 +133,12 @@ absl::Status CheckRestoreDestination(fs::FileSystem& fs,
 // Returns the destination.
 absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std::string& to) {
   std::string destination = to.empty() ? found.dir : PartitionDirectory(to, found.partition);
+  // A rename needs both of its places in one spelling.
+  if (const auto uri = fs::SplitUri(found.dir); uri && fs::IsUri(destination)) {
+    SKEP_ASSIGN_OR_RETURN(const std::string real, run.io().fs.Canonical(destination));
+    const std::string top = found.dir.substr(0, found.dir.size() - uri->path.size());
+    destination = SpelledAsInside(top, real).value_or(destination);
+  }
   SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
   SKEP_RETURN_IF_ERROR(compact::CheckRestorable(run.io().fs, found.dir, found.batch, destination));
   SKEP_RETURN_IF_ERROR(Measure(run.io().fs, found));
