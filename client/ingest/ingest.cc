@@ -193,6 +193,13 @@ absl::StatusOr<IngestProgress> RunIngest(client::Session& session, const IngestO
   } else {
     message += ". No rows were committed";
   }
+  if (const int64_t skipped = ingester.progress().skipped_rows; skipped > 0)
+    message += fmt::format(", after {} of earlier runs", Counted(skipped, "row"));
+  if (committed > 0 && !options.source.empty()) {
+    message += "; a run with the same source goes on after the last commit";
+  } else if (committed > 0 && !options.merge) {
+    message += "; leave committed rows out of the next run, which would add them again";
+  }
   absl::Status annotated(status.code(), message);
   status.ForEachPayload([&](auto url, const absl::Cord& cord) { annotated.SetPayload(url, cord); });
   return annotated;

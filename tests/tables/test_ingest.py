@@ -39,7 +39,7 @@ class Ingest(DaemonTest):
 
     def test_a_bad_value_fails_only_its_transaction(self):
         table = self.create("k int")
-        self.fails("Earlier transactions committed 20 rows", "ingest", table, "--commit-every", 10,
+        self.fails("Earlier transactions committed 20 rows; leave committed rows out", "ingest", table, "--commit-every", 10,
                    stdin=numbers(25) + "x\n")
         self.assertEqual(self.keys(table), list(range(20)))
 
