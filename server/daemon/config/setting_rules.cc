@@ -59,7 +59,8 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
     }
     for (size_t j = 0; j < roots.size(); ++j) {
       if (i != j && fs::IsInsideAny({&roots[i], 1}, roots[j])) {
-        broken.push_back({"warehouse.roots", roots[j] + " is inside " + roots[i]});
+        broken.push_back(
+            {"warehouse.roots", "separate places, but " + roots[j] + " is inside " + roots[i]});
       }
     }
   }
