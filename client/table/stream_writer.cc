@@ -182,7 +182,9 @@ class StreamWriter::Impl {
       status = CommitFinished(all[i].position);
       if (status.ok()) ++*committed;
       if (ReasonOf(status) == ErrorReason::kOutcomeUnknown && i + 1 < *written)
-        status = Annotate(status, "the last " + Counted(*written - i, "commit") + " got no reply");
+        status = Annotate(
+            status,
+            "the last " + Counted(static_cast<int64_t>(*written - i), "commit") + " got no reply");
     }
     if (txn_ == nullptr) txn_ = batch_->Next();  // so that the files are left as they were flushed
     const ErrorReason reason = ReasonOf(status);
