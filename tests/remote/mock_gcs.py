@@ -261,7 +261,8 @@ class MockGcs(MockServer):
         kind = request.query.get("uploadType")
         if kind == "resumable":  # its precondition is checked at the end
             self.uploads.append(Upload(json.loads(request.body or "{}"), request.query))
-            return Reply(headers={"Location": f"{self.url}{request.target}&upload_id={len(self.uploads) - 1}"})
+            origin = f"{self.url.partition(':')[0]}://{request.headers['host']}"
+            return Reply(headers={"Location": f"{origin}{request.target}&upload_id={len(self.uploads) - 1}"})
         given, data = ({}, request.body) if kind == "media" else read_multipart(request)
         return self.store(data, given, request.query, request.headers.get("x-goog-hash", ""))
 

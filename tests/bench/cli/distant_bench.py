@@ -6,62 +6,18 @@ tests/interop/servers.sh.
 """
 
 import argparse
-import contextlib
 import os
-import re
-import socket
-import socketserver
 import sys
-import threading
-import time
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
-from urllib.parse import urlsplit
 
 import duckdb
 from bench_support import daemon, fetch, run, seconds
+from delaying_proxy import CLOUD_DELAY_MS, DelayingProxy
 from query_suite import check_answers, compare_speed, load_extension
 from tpch_bench import QUERIES, TABLES, load_tables
 
 sys.path.append(str(Path(__file__).parents[2] / "remote"))
 from warehouses import S3Warehouse, environment_without_settings, s3_warehouse
-
-REQUEST_LINE = re.compile(rb"(GET|HEAD|PUT|POST|DELETE) /")
-
-
-class DelayingProxy(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-    request_queue_size = 128
-
-    def __init__(self, url: str) -> None:
-        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
-        self.target = "127.0.0.1", urlsplit(url).port or 80
-        self.address = f"127.0.0.1:{self.server_address[1]}"
-        self.delay = 0.0
-        self.requests: list[bytes] = []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def finish_request(self, request: Any, _address: Any) -> None:
-        with socket.create_connection(self.target) as server:
-            threading.Thread(target=self.relay, args=(server, request), daemon=True).start()
-            self.relay(request, server)
-
-    def relay(self, source: socket.socket, target: socket.socket) -> None:
-        buffer = memoryview(bytearray(256 << 10))
-        with contextlib.suppress(OSError):
-            target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while size := source.recv_into(buffer):
-                if line := REQUEST_LINE.match(buffer[:size]):
-                    self.requests.append(line[1])
-                    time.sleep(self.delay)
-                target.sendall(buffer[:size])
-            target.shutdown(socket.SHUT_RDWR)
-
-    def count(self, work: Callable[[], object]) -> int:
-        self.requests.clear()
-        work()
-        return len(self.requests)
 
 
 def upload_for_duckdb(warehouse: S3Warehouse, proxy: DelayingProxy, home: Path) -> None:
@@ -90,7 +46,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("--scale", default="1")
-    parser.add_argument("--delay-ms", type=float, default=20)
+    parser.add_argument("--delay-ms", type=float, default=CLOUD_DELAY_MS)
     options = parser.parse_args()
     with s3_warehouse(real=True) as warehouse:
         proxy = DelayingProxy(warehouse.env["AWS_ENDPOINT_URL"])

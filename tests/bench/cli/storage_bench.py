@@ -1,17 +1,22 @@
 #!/usr/bin/env python3
 """Times a major compaction without deletes on MinIO, HDFS and the emulators of Azure and Google against downloading and uploading its input.
 
-Usage: storage_bench.py BUILD_DIR [s3|hdfs|azure|gcs|requests]...; the last counts its requests to mocks.
+Usage: storage_bench.py BUILD_DIR [s3|hdfs|azure|gcs|mock-gcs|distant-SERVER|requests]...
+With distant-, each request to an object store takes 20 ms longer, as in a cloud. The last counts a compaction's requests to mocks.
 Needs pyarrow, and starts the servers with tests/interop/servers.sh.
 """
 
 import http.client
+import multiprocessing
 import os
+import re
 import statistics
 import sys
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from datetime import UTC, datetime, timedelta
 from functools import partial
+from multiprocessing.connection import Connection
 from pathlib import Path
 from unittest import mock
 from urllib.parse import urlsplit
@@ -21,6 +26,7 @@ import pyarrow.compute as pc
 import pyarrow.fs
 import pyarrow.parquet as pq
 from bench_support import ROUNDS, Daemon, ratio, report, run, seconds, start_daemon
+from delaying_proxy import distant_url
 
 sys.path.append(str(Path(__file__).parents[2] / "remote"))
 from cloud_warehouses import (
@@ -32,7 +38,7 @@ from cloud_warehouses import (
     warehouse_on_mock_gcs,
 )
 from mock_azure import ACCOUNT, KEY, MockAzure
-from mock_gcs import MockGcs
+from mock_gcs import LASTING_TOKEN, MockGcs
 from mock_s3 import MockS3
 from mock_server import MockServer
 from warehouses import (
@@ -49,16 +55,46 @@ AnyWarehouse = Warehouse | AzureWarehouse | GcsWarehouse
 
 DELTAS = 20
 ROWS_PER_DELTA = 500_000
-WAREHOUSES: dict[str, Callable[..., AbstractContextManager[AnyWarehouse]]] = {
-    "s3": s3_warehouse, "hdfs": hdfs_warehouse, "azure": partial(azure_warehouse, "wasbs"), "gcs": gcs_warehouse}
+ON_A_GOOD_DAY = {"empty_page_every": 0, "partial_chunk_every": 0, "rewrite_step": 1 << 40}  # for the mocks
 
 Copy = Callable[[str, str], int]  # downloads the first URI, uploads it to the second and returns the size
+
+
+def serve_mock_gcs(pipe: Connection) -> None:
+    with MockGcs() as server:
+        vars(server).update(ON_A_GOOD_DAY, largest_checked=0)
+        pipe.send(warehouse_on_mock_gcs(server))
+        pipe.recv()
+
+
+@contextmanager
+def mock_gcs_warehouse(real: bool) -> Iterator[AnyWarehouse]:
+    """Unlike the emulator, the mock does not hash the whole object again after each part of an upload."""
+    ours, theirs = multiprocessing.Pipe()
+    multiprocessing.Process(target=serve_mock_gcs, args=(theirs,), daemon=True).start()
+    yield ours.recv()
+    ours.send("stop")
+
+
+@contextmanager
+def distant_warehouse(name: str, real: bool) -> Iterator[AnyWarehouse]:
+    with WAREHOUSES[name](real=real) as warehouse:
+        (url,) = set(re.findall(r"http://127\.0\.0\.1:\d+", " ".join(warehouse.env.values())))
+        with distant_url(url) as distant:
+            warehouse.env = {key: value.replace(url, distant) for key, value in warehouse.env.items()}
+            yield warehouse
+
+
+WAREHOUSES: dict[str, Callable[..., AbstractContextManager[AnyWarehouse]]] = {
+    "s3": s3_warehouse, "hdfs": hdfs_warehouse, "azure": partial(azure_warehouse, "wasbs"), "gcs": gcs_warehouse,
+    "mock-gcs": mock_gcs_warehouse, **{f"distant-{name}": partial(distant_warehouse, name) for name in ("s3", "azure", "gcs", "mock-gcs")}}
 
 
 def arrow_file_system(warehouse: AnyWarehouse) -> pyarrow.fs.FileSystem:
     env = warehouse.env
     if isinstance(warehouse, GcsWarehouse):
-        return pyarrow.fs.GcsFileSystem(anonymous=True, scheme="http", endpoint_override=urlsplit(env["STORAGE_EMULATOR_HOST"]).netloc)
+        return pyarrow.fs.GcsFileSystem(access_token=LASTING_TOKEN, credential_token_expiration=datetime.now(UTC) + timedelta(hours=1),
+                                        scheme="http", endpoint_override=urlsplit(env["STORAGE_EMULATOR_HOST"]).netloc)
     if isinstance(warehouse, AzureWarehouse):
         address = urlsplit(env["AZURE_STORAGE_CONNECTION_STRING"].partition("BlobEndpoint=")[2]).netloc
         return pyarrow.fs.AzureFileSystem(ACCOUNT, account_key=KEY, blob_storage_authority=address, blob_storage_scheme="http",
@@ -166,7 +202,7 @@ def count_requests(build: Path, clean: dict[str, str]) -> None:
         "gcs": (MockGcs, warehouse_on_mock_gcs)}
     for name, (make_server, make_warehouse) in mocks.items():
         with make_server() as server:
-            vars(server).update(empty_page_every=0, partial_chunk_every=0, rewrite_step=1 << 40)  # as on a good day
+            vars(server).update(ON_A_GOOD_DAY)
             warehouse = make_warehouse(server)
             with mock.patch.dict(os.environ, clean | warehouse.env, clear=True), start_daemon(build, warehouse.root) as daemon:
                 source = write_source(warehouse, daemon)
