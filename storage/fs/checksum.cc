@@ -1,6 +1,8 @@
 #include "storage/fs/checksum.h"
 
 #include <algorithm>
+#include <array>
+#include <future>
 #include <memory>
 
 #include "storage/base/crc32c.h"
@@ -14,15 +16,26 @@ absl::Status ReadBlocks(const RandomAccessFile& file,
                         int64_t offset,
                         int64_t length,
                         absl::FunctionRef<absl::Status(std::string_view)> take) {
-  // A local block fits the processor's cache, and a remote one takes a request.
-  const int64_t block_bytes = IsUri(file.path()) ? 8 << 20 : 256 << 10;
-  if (length <= 0) return absl::OkStatus();
-  const auto block =
-      std::make_unique_for_overwrite<char[]>(static_cast<size_t>(std::min(length, block_bytes)));
+  // A local block fits the processor's cache. A remote one takes a request, so the next one is
+  // fetched at the same time.
+  const bool is_remote = IsUri(file.path());
+  const int64_t block_bytes = is_remote ? 8 << 20 : 256 << 10;
+  std::array<std::unique_ptr<char[]>, 2> buffers;
+  const auto count_at = [&](int64_t done) { return std::min(length - done, block_bytes); };
+  const auto buffer_at = [&](int64_t done) {
+    auto& buffer = buffers[is_remote ? done / block_bytes % 2 : 0];
+    if (!buffer) buffer = std::make_unique_for_overwrite<char[]>(count_at(done));
+    return buffer.get();
+  };
+  const auto read = [&](int64_t done) {
+    return file.ReadAt(offset + done, count_at(done), buffer_at(done));
+  };
+  std::future<absl::Status> next;  // after what it uses, because its destructor waits
   for (int64_t done = 0; done < length; done += block_bytes) {
-    const int64_t count = std::min(length - done, block_bytes);
-    SKEP_RETURN_IF_ERROR(file.ReadAt(offset + done, count, block.get()));
-    SKEP_RETURN_IF_ERROR(take({block.get(), static_cast<size_t>(count)}));
+    std::future<absl::Status> current = std::move(next);
+    if (is_remote && done + block_bytes < length) next = std::async(read, done + block_bytes);
+    SKEP_RETURN_IF_ERROR(current.valid() ? current.get() : read(done));
+    SKEP_RETURN_IF_ERROR(take({buffer_at(done), static_cast<size_t>(count_at(done))}));
   }
   return absl::OkStatus();
 }

@@ -34,6 +34,7 @@ struct FileInfo {
   Timestamp modified{};
   Timestamp changed{};  // POSIX's ctime, which a copy cannot preserve; elsewhere unset
   bool is_cold = false;  // in a storage class where reading it costs extra, or needs a restore
+  bool is_implied = false;  // a directory that was found only by the objects below it
 };
 
 // What the storage at a path can do. It is always safe to assume none of these.

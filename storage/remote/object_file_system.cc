@@ -67,7 +67,7 @@ absl::Status ObjectFileSystem::RenameNoReplace(const std::string& from, const st
   if (IsInside(CanonicalUri(from), CanonicalUri(to))) {
     return RemoteError(Failure::kOther, operation, "it is inside the directory being moved");
   }
-  const absl::Status parent = Find({"rename into", ParentPath(to), Access::kWrite}).status();
+  const absl::Status parent = CheckExists({"rename into", ParentPath(to), Access::kWrite});
   if (!IsDenied(parent)) SKEP_RETURN_IF_ERROR(parent);
   if (absl::Status copied = Copy(source, from, to); !copied.ok()) {
     RemoveTree(to).IgnoreError();  // the source is complete
@@ -164,12 +164,20 @@ absl::StatusOr<FileInfo> ObjectFileSystem::Find(const Operation& operation) {
       store_->List(operation, PrefixOf(operation.path), ListScope::kFirstKey);
   const bool is_bucket = IsBucket(operation.path);
   if (below.ok() ? is_bucket || !below->empty() : is_bucket && IsDenied(below.status())) {
-    return FileInfo{.kind = EntryKind::kDirectory};
+    return FileInfo{.kind = EntryKind::kDirectory, .is_implied = true};
   }
   SKEP_RETURN_IF_ERROR(below.status());
   // Unless it is the top of the grant, the refusal may hide a file.
   if (IsDenied(object.status()) && MayListParent(operation.path)) return object;
   return NoSuchFile(operation);
+}
+
+absl::Status ObjectFileSystem::CheckExists(const Operation& operation) {
+  if (!store_->traits().bare_markers) {
+    const auto below = store_->List(operation, PrefixOf(operation.path), ListScope::kFirstKey);
+    if (below.ok() ? !below->empty() : !IsDenied(below.status())) return below.status();
+  }
+  return Find(operation).status();
 }
 
 bool ObjectFileSystem::MayListParent(const std::string& path) {
@@ -186,9 +194,8 @@ absl::Status ObjectFileSystem::CheckNameIsFree(const std::string& path) {
 
 Check ObjectFileSystem::MayPublish(const std::string& path) {
   if (!store_->traits().exclusive_create) return [this, path] { return CheckNameIsFree(path); };
-  return [this, path] {
-    return Find({"create a file in", ParentPath(path), Access::kWrite}).status();
-  };
+  return
+      [this, path] { return CheckExists({"create a file in", ParentPath(path), Access::kWrite}); };
 }
 
 absl::Status ObjectFileSystem::KeepParent(const std::string& path) {
@@ -203,12 +210,17 @@ absl::Status ObjectFileSystem::Copy(const FileInfo& source,
                                     const std::string& to) {
   const Operation operation{"copy to", to, Access::kWrite};
   if (source.kind == EntryKind::kFile) return store_->Copy(from, source.size, operation);
-  SKEP_ASSIGN_OR_RETURN(const auto children, ListChildren({"list", from}));
+  SKEP_ASSIGN_OR_RETURN(std::vector<DirEntry> children, ListChildren({"list", from}));
   SKEP_RETURN_IF_ERROR(store_->PutMarker(operation));
-  for (const auto& [name, kind, size] : children) {
-    SKEP_RETURN_IF_ERROR(
-        Copy({.kind = kind, .size = size.value_or(0)}, JoinPath(from, name), JoinPath(to, name)));
-  }
+  const auto copy = [&](size_t i) {
+    const auto& [name, kind, size] = children[i];
+    return Copy({.kind = kind, .size = size.value_or(0)}, JoinPath(from, name), JoinPath(to, name));
+  };
+  const auto is_file = [](const DirEntry& child) { return child.kind == EntryKind::kFile; };
+  const size_t files =
+      std::stable_partition(children.begin(), children.end(), is_file) - children.begin();
+  SKEP_RETURN_IF_ERROR(SendSideBySide(files, copy));
+  for (size_t i = files; i < children.size(); ++i) SKEP_RETURN_IF_ERROR(copy(i));
   return absl::OkStatus();
 }
 
@@ -223,9 +235,7 @@ absl::Status ObjectFileSystem::Remove(const FileInfo& info, const std::string& p
   SKEP_ASSIGN_OR_RETURN(ObjectListing tree, ListBelow(operation, ListScope::kTree));
   SKEP_RETURN_IF_ERROR(KeepParent(path));
   std::ranges::reverse(tree.objects);  // each marker after its directory's contents
-  // Only a bare marker gives a directory a time.
-  if (info.modified != Timestamp())
-    tree.objects.push_back({.key = ObjectKey(path), .is_bare_marker = true});
+  if (!info.is_implied) tree.objects.push_back({.key = ObjectKey(path), .is_bare_marker = true});
   return store_->DeleteAll(operation, tree.objects);
 }
 

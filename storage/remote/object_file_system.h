@@ -42,6 +42,8 @@ class ObjectFileSystem : public RemoteFileSystem {
   absl::StatusOr<ObjectListing> ListBelow(const Operation& operation, ListScope scope);
   absl::StatusOr<std::vector<DirEntry>> ListChildren(const Operation& operation);
   absl::StatusOr<FileInfo> Find(const Operation& operation);
+  // As Find, but with one request where the path is a directory.
+  absl::Status CheckExists(const Operation& operation);
   bool MayListParent(const std::string& path);
   absl::Status CheckNameIsFree(const std::string& path);
   // Stops a stalled writer whose directory the cleaner has removed.

@@ -40,21 +40,32 @@ std::string ObjectKey(std::string_view uri) {
   return std::string(path.empty() ? path : path.substr(1));
 }
 
-absl::Status ObjectStore::DeleteAll(const Operation& operation,
-                                    std::span<const ObjectListing::Object> objects) {
+absl::Status SendSideBySide(size_t count, const std::function<absl::Status(size_t)>& send) {
   constexpr size_t kMaxThreads = 8;
   std::atomic<size_t> next = 0;
-  const auto delete_files = [&]() -> absl::Status {
-    for (size_t i = next++; i < objects.size(); i = next++) {
-      if (!objects[i].is_marker()) SKEP_RETURN_IF_ERROR(Delete(operation, objects[i].key));
+  const auto send_all = [&] {
+    absl::Status status;
+    for (size_t i = next++; i < count; i = next++) {
+      status = send(i);
+      if (!status.ok()) next = count;
     }
-    return absl::OkStatus();
+    return status;
   };
   std::vector<std::future<absl::Status>> others;
-  while (others.size() + 1 < std::min(kMaxThreads, objects.size() / 2))
-    others.push_back(std::async(std::launch::async, delete_files));
-  absl::Status status = delete_files();
+  while (others.size() + 1 < std::min(kMaxThreads, count)) others.push_back(std::async(send_all));
+  absl::Status status = send_all();
   for (auto& other : others) status.Update(other.get());
+  return status;
+}
+
+absl::Status ObjectStore::DeleteAll(const Operation& operation,
+                                    std::span<const ObjectListing::Object> objects) {
+  std::vector<const std::string*> files;
+  for (const ObjectListing::Object& object : objects) {
+    if (!object.is_marker()) files.push_back(&object.key);
+  }
+  absl::Status status =
+      SendSideBySide(files.size(), [&](size_t i) { return Delete(operation, *files[i]); });
   for (const ObjectListing::Object& object : objects) {
     if (status.ok() && object.is_marker()) status = Delete(operation, object.key);
   }

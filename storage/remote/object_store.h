@@ -68,6 +68,9 @@ class ObjectStore {
   virtual void AbortUploads(const std::string& /*dir*/) {}
 };
 
+// Calls `send` with each index below `count`, on a few threads, until a call fails.
+absl::Status SendSideBySide(size_t count, const std::function<absl::Status(size_t)>& send);
+
 // No value for a malformed reply.
 using ListedPage = absl::StatusOr<std::optional<ObjectListing>>;
 

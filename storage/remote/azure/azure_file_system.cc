@@ -130,8 +130,10 @@ class HadoopConventions final : public ForwardingFileSystem {
     SKEP_RETURN_IF_ERROR(ReadJournal(Encode(dir).append(kJournalSuffix)));
     const std::string name = BaseName(dir);
     if (name.starts_with('.') || name.find('=') != name.npos) return absl::OkStatus();  // no table
-    if (const auto found = info ? *info : container_->Stat(Encode(dir)); found.ok()) info = *found;
-    return info && info->modified == Timestamp() ? SearchWarehouse(dir) : absl::OkStatus();
+    const absl::StatusOr<FileInfo> found = info ? *info : container_->Stat(Encode(dir));
+    if (!found.ok())
+      return IsDenied(found.status()) ? absl::OkStatus() : IgnoreNotFound(found.status());
+    return found->is_implied ? SearchWarehouse(dir) : absl::OkStatus();
   }
 
   // Lists the directories in which the table at `dir` may have been before.
