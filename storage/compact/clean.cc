@@ -99,6 +99,7 @@ absl::Status RemoveRound(fs::FileSystem& fs,
   const std::string& dir = request.directory;
   const TrashBatch batch{request.trash_time.value_or(Timestamp()), reason};
   std::vector<absl::Status> outcomes(removals.size());
+  TrashMover mover(fs, dir, batch);
   std::mutex announcing;
   const auto remove = [&](size_t i) {
     const acid::Removal& removal = removals[i];
@@ -106,14 +107,10 @@ absl::Status RemoveRound(fs::FileSystem& fs,
     if (!outcomes[i].ok()) return absl::OkStatus();
     if (const std::lock_guard lock(announcing); request.before_removal)
       SKEP_RETURN_IF_ERROR(request.before_removal(removal));
-    outcomes[i] =
-        request.trash_time ? MoveToTrash(fs, dir, removal.name, batch) : Remove(fs, dir, removal);
+    outcomes[i] = request.trash_time ? mover.Move(removal.name) : Remove(fs, dir, removal);
     return absl::OkStatus();
   };
-  if (removals.empty()) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(remove(0));  // alone, because it creates the batch
-  SKEP_RETURN_IF_ERROR(
-      table::ForEachRequest(dir, removals.size() - 1, [&](size_t i) { return remove(i + 1); }));
+  SKEP_RETURN_IF_ERROR(table::ForEachRequest(dir, removals.size(), remove));
   const size_t removed_before = report->removed.size();
   for (size_t i = 0; i < removals.size(); ++i) {
     if (outcomes[i].ok() || absl::IsNotFound(outcomes[i])) {

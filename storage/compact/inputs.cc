@@ -14,7 +14,6 @@
 #include "storage/compact/input_check.h"
 #include "storage/compact/plan.h"
 #include "storage/fs/forwarding_file_system.h"
-#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/record/file_verifier.h"
@@ -70,13 +69,6 @@ std::vector<acid::Selection> SplitSelection(const acid::Selection& selection) {
     parts.back().deltas.push_back(selection.deltas[i]);
   }
   return parts;
-}
-
-// On remote storage the tasks mostly wait.
-TaskRunner ListingRunner(const std::string& dir, TaskRunner runner) {
-  constexpr size_t kRemoteThreads = 16;
-  if (runner.threads > 1 && fs::IsUri(dir)) runner.threads = kRemoteThreads;
-  return runner;
 }
 
 absl::StatusOr<table::Manifest> ListSelectedFiles(fs::FileSystem& fs,
@@ -176,9 +168,8 @@ absl::StatusOr<Inputs> CollectInputs(fs::FileSystem& fs,
                                      const TaskRunner& runner) {
   const std::vector<acid::Selection> parts = SplitSelection(selection);
   InputCollector collector(fs, dir, options);
-  SKEP_RETURN_IF_ERROR(ListingRunner(dir, runner).Run(parts.size(), [&](const Task& task) {
-    return collector.Collect(parts[task.index], task);
-  }));
+  SKEP_RETURN_IF_ERROR(runner.ForRequests(dir).Run(
+      parts.size(), [&](const Task& task) { return collector.Collect(parts[task.index], task); }));
   return collector.Finish();
 }
 
@@ -199,7 +190,7 @@ absl::Status CheckInputsUnchanged(fs::FileSystem& fs,
   const std::vector<acid::Selection> parts = SplitSelection(selection);
   std::vector<table::Manifest> listed(parts.size());
   SKEP_RETURN_IF_ERROR(
-      ListingRunner(dir, runner).Run(parts.size(), [&](const Task& task) -> absl::Status {
+      runner.ForRequests(dir).Run(parts.size(), [&](const Task& task) -> absl::Status {
         SKEP_ASSIGN_OR_RETURN(listed[task.index], ListSelectedFiles(fs, dir, parts[task.index]));
         return absl::OkStatus();
       }));

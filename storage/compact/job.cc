@@ -1,6 +1,7 @@
 #include "storage/compact/job.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -24,10 +25,12 @@
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
+#include "storage/fs/caching_file_system.h"
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
+#include "storage/table/for_each.h"
 #include "storage/table/inspect/faulty_indexes.h"
 #include "storage/table/inspect/field_spelling.h"
 #include "storage/table/record/checksumming_file_system.h"
@@ -383,10 +386,15 @@ class Job {
           fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kRebalanceFile), ""));
     }
     for (const std::string& name : names_) {
-      SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(
-          fs_, fs::JoinPath(BuildDir(name), acid::kAcidVersionFile), kAcidVersion));
-      SKEP_RETURN_IF_ERROR(table::WriteManifest(fs_, BuildDir(name), manifest));
-      SKEP_RETURN_IF_ERROR(table::WriteOutputList(fs_, BuildDir(name)));
+      const std::string dir = BuildDir(name);
+      const std::array<Action, 3> writes = {
+          [&] {
+            return fs::WriteSmallFile(fs_, fs::JoinPath(dir, acid::kAcidVersionFile), kAcidVersion);
+          },
+          [&] { return table::WriteManifest(fs_, dir, manifest); },
+          [&] { return table::WriteOutputList(fs_, dir); }};
+      SKEP_RETURN_IF_ERROR(
+          table::ForEachRequest(dir, writes.size(), [&](size_t i) { return writes[i](); }));
     }
     if (is_major() && totals_.files_written == 0) {
       SKEP_RETURN_IF_ERROR(
@@ -413,9 +421,13 @@ class Job {
 
   absl::StatusOr<KeyDigest> ReadBack(int32_t bucket, const Task& task) {
     table::SourceFile file{.path = rows_.PathOf(bucket), .bucket = bucket};
-    SKEP_ASSIGN_OR_RETURN(const KeyDigest written, WrittenEvents(fs_, file, task.poll));
+    fs::CachingFileSystem cached(fs_);
+    fs::FileSystem& fs = fs::IsUri(file.path) ? cached : fs_;
+    if (fs::IsUri(file.path))
+      FetchStripeFooters(cached, file.path).IgnoreError();  // the reader reports it
+    SKEP_ASSIGN_OR_RETURN(const KeyDigest written, WrittenEvents(fs, file, task.poll));
     if (written.count == 0) return written;
-    SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
+    SKEP_RETURN_IF_ERROR(LoadTail(fs, &file));
     SKEP_RETURN_IF_ERROR(task.deliver([this, file] {
       NoteChecksum(insert_output(), file.path, *file.tail);
       return absl::OkStatus();

@@ -11,6 +11,7 @@
 
 #include "storage/base/status_macros.h"
 #include "storage/compact/event_output.h"
+#include "storage/compact/stripe_sources.h"
 #include "storage/table/rows/row_sorter.h"
 
 namespace skep::compact {
@@ -19,17 +20,19 @@ namespace {
 // The output files, of which one is open at a time. Confined to the calling thread.
 class BucketFiles {
  public:
-  BucketFiles(fs::FileSystem& fs, const MergeOptions& merge, const RowOutputOptions& options)
-      : fs_(fs), merge_(merge), options_(options) {}
+  BucketFiles(fs::FileSystem& fs,
+              const std::vector<Piece>& pieces,
+              const MergeOptions& merge,
+              const RowOutputOptions& options)
+      : fs_(fs), merge_(merge), options_(options), sources_(fs, merge, pieces) {}
 
+  // For each piece, in their order.
   absl::Status Copy(const Piece& piece) {
     SKEP_RETURN_IF_ERROR(SwitchTo(piece.bucket));
     for (const auto& [file, stripe] : piece.copies) {
       SKEP_RETURN_IF_ERROR(options_.poll());
-      if (source_ == nullptr || source_->path() != file->source.path) {
-        SKEP_ASSIGN_OR_RETURN(source_, OpenStripes(fs_, file->source, merge_.time_defaults));
-      }
-      SKEP_RETURN_IF_ERROR(writer_->CopyStripe(*source_, stripe->index));
+      SKEP_ASSIGN_OR_RETURN(orc::Reader* const source, sources_.Next());
+      SKEP_RETURN_IF_ERROR(writer_->CopyStripe(*source, stripe->index));
       writer_->SetUndecoded(stripe->undecoded);
       totals_.rows_read += stripe->rows;
       options_.on_written({.copied = stripe->bytes}, stripe->rows);
@@ -73,9 +76,9 @@ class BucketFiles {
   fs::FileSystem& fs_;
   const MergeOptions& merge_;
   const RowOutputOptions& options_;
+  StripeSources sources_;
   std::unique_ptr<orc::AcidWriter> writer_;
   int32_t bucket_ = 0;
-  std::unique_ptr<orc::Reader> source_;
   MergeTotals totals_;
 };
 
@@ -235,7 +238,7 @@ absl::StatusOr<MergeTotals> WriteRows(fs::FileSystem& fs,
                                       const Schedule& schedule,
                                       const MergeOptions& merge,
                                       const RowOutputOptions& options) {
-  BucketFiles files(fs, merge, options);
+  BucketFiles files(fs, schedule.pieces, merge, options);
   if (!options.rebalancing.order.empty()) {
     SKEP_RETURN_IF_ERROR(WriteSorted(fs, schedule.pieces, merge, options, &files));
     return files.totals();

@@ -60,20 +60,52 @@ class StripeJudge {
     std::ranges::stable_sort(sorted_, {}, &SurveyedStripe::first);
   }
 
-  absl::Status Run(CompactionType type, const Action& poll) {
+  // The first step, which needs only the survey and the deletes.
+  absl::Status CheckRows(CompactionType type, const Action& poll) {
     if (type == CompactionType::kRebalance) {
       for (SurveyedStripe* stripe : sorted_) Rewrite(stripe, "its rows get new row ids");
     }
     MarkInterleaved();
     MarkSmall();  // first, so that the many small files need not be opened
-    if (type == CompactionType::kMajor) SKEP_RETURN_IF_ERROR(MarkDeleted(poll));
-    for (SurveyedFile& file : bucket_.inserts) SKEP_RETURN_IF_ERROR(CheckFormat(&file, poll));
-    MarkSmall();
-    if (type != CompactionType::kRebalance) MarkWorthCutting(type);
-    return absl::OkStatus();
+    return type == CompactionType::kMajor ? MarkDeleted(poll) : absl::OkStatus();
   }
 
-  int64_t reader_memory() const { return reader_memory_; }
+  std::vector<SurveyedFile*> FilesToOpen() const {
+    std::vector<SurveyedFile*> files;
+    for (SurveyedFile& file : bucket_.inserts) {
+      const auto needs_layout = [&](const SurveyedStripe& stripe) { return NeedsLayout(stripe); };
+      if (std::ranges::any_of(file.stripes, needs_layout)) files.push_back(&file);
+    }
+    return files;
+  }
+
+  // The second step, for each of those files on any thread. Returns what a reader of it holds.
+  absl::StatusOr<int64_t> CheckFormat(SurveyedFile* file, const Action& poll) const {
+    SKEP_ASSIGN_OR_RETURN(const auto reader,
+                          OpenStripes(fs_, file->source, options_.time_defaults));
+    int64_t memory = 0;
+    for (SurveyedStripe& stripe : file->stripes) {
+      if (!NeedsLayout(stripe)) continue;
+      SKEP_RETURN_IF_ERROR(poll());
+      if (stripe.index >= reader->tail().stripes.size()) return InputChanged(file->source.path);
+      if (stripe.copied()) {
+        SKEP_ASSIGN_OR_RETURN(
+            stripe.why_rewritten,
+            orc::WhyNotCopyable(*reader, stripe.index, options_.columns, options_.orc));
+      }
+      SKEP_ASSIGN_OR_RETURN(const orc::StripeLayout layout,
+                            orc::ReadStripeLayout(reader->file(), reader->tail(), stripe.index));
+      if (stripe.copied() && LacksBloomFilter(layout, reader->tail(), options_))
+        Rewrite(&stripe, "it lacks a bloom filter that the table asks for");
+      if (!stripe.copied()) memory = std::max(memory, ReaderMemory(layout, reader->tail()));
+    }
+    return memory;
+  }
+
+  void Conclude(CompactionType type) {
+    MarkSmall();
+    if (type != CompactionType::kRebalance) MarkWorthCutting(type);
+  }
 
  private:
   static void Rewrite(SurveyedStripe* stripe, const char* why) {
@@ -83,6 +115,10 @@ class StripeJudge {
   bool IsSmall(const SurveyedStripe& stripe) const {
     return RewriteCost(stripe.bytes, stripe.rows) <
            std::min(options_.min_copy_bytes, static_cast<int64_t>(options_.orc.stripe_size / 4));
+  }
+
+  bool NeedsLayout(const SurveyedStripe& stripe) const {
+    return stripe.copied() || !IsSmall(stripe);
   }
 
   void MarkInterleaved() {
@@ -136,43 +172,37 @@ class StripeJudge {
     return absl::OkStatus();
   }
 
-  absl::Status CheckFormat(SurveyedFile* file, const Action& poll) {
-    std::unique_ptr<orc::Reader> reader;
-    for (SurveyedStripe& stripe : file->stripes) {
-      if (!stripe.copied() && IsSmall(stripe)) continue;
-      SKEP_RETURN_IF_ERROR(poll());
-      if (reader == nullptr) {
-        SKEP_ASSIGN_OR_RETURN(reader, OpenStripes(fs_, file->source, options_.time_defaults));
-      }
-      if (stripe.index >= reader->tail().stripes.size()) return InputChanged(file->source.path);
-      SKEP_RETURN_IF_ERROR(CheckStripeFormat(*reader, &stripe));
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckStripeFormat(const orc::Reader& reader, SurveyedStripe* stripe) {
-    if (stripe->copied()) {
-      SKEP_ASSIGN_OR_RETURN(
-          stripe->why_rewritten,
-          orc::WhyNotCopyable(reader, stripe->index, options_.columns, options_.orc));
-    }
-    SKEP_ASSIGN_OR_RETURN(const orc::StripeLayout layout,
-                          orc::ReadStripeLayout(reader.file(), reader.tail(), stripe->index));
-    if (stripe->copied() && LacksBloomFilter(layout, reader.tail(), options_)) {
-      Rewrite(stripe, "it lacks a bloom filter that the table asks for");
-    }
-    if (!stripe->copied()) {
-      reader_memory_ = std::max(reader_memory_, ReaderMemory(layout, reader.tail()));
-    }
-    return absl::OkStatus();
-  }
-
   fs::FileSystem& fs_;
   const MergeOptions& options_;
   BucketInputs& bucket_;
   std::vector<SurveyedStripe*> sorted_;  // by first row id
-  int64_t reader_memory_ = 0;
 };
+
+// Returns the most that a reader of a rewritten stripe holds.
+absl::StatusOr<int64_t> JudgeStripes(fs::FileSystem& fs,
+                                     const MergeOptions& options,
+                                     const TaskRunner& runner,
+                                     CompactionType type,
+                                     Inputs* inputs) {
+  std::vector<StripeJudge> judges;
+  for (auto& [number, bucket] : inputs->buckets) judges.emplace_back(fs, options, &bucket);
+  SKEP_RETURN_IF_ERROR(runner.Run(judges.size(), [&](const Task& task) {
+    return judges[task.index].CheckRows(type, task.poll);
+  }));
+  std::vector<std::pair<const StripeJudge*, SurveyedFile*>> files;
+  for (const StripeJudge& judge : judges) {
+    for (SurveyedFile* file : judge.FilesToOpen()) files.emplace_back(&judge, file);
+  }
+  std::vector<int64_t> memory(files.size() + 1);
+  const TaskRunner opener = runner.ForRequests(files.empty() ? "" : files[0].second->source.path);
+  SKEP_RETURN_IF_ERROR(opener.Run(files.size(), [&](const Task& task) -> absl::Status {
+    const auto& [judge, file] = files[task.index];
+    SKEP_ASSIGN_OR_RETURN(memory[task.index], judge->CheckFormat(file, task.poll));
+    return absl::OkStatus();
+  }));
+  for (StripeJudge& judge : judges) judge.Conclude(type);
+  return std::ranges::max(memory);
+}
 
 // Appends the pieces of one bucket, each with about `target` to rewrite.
 void CutPieces(int32_t bucket,
@@ -259,15 +289,8 @@ absl::StatusOr<Schedule> PlanStripes(fs::FileSystem& fs,
                                      const TaskRunner& runner,
                                      Inputs* inputs,
                                      Plan* plan) {
-  std::vector<StripeJudge> judges;
-  for (auto& [number, bucket] : inputs->buckets) judges.emplace_back(fs, options, &bucket);
-  SKEP_RETURN_IF_ERROR(runner.Run(judges.size(), [&](const Task& task) {
-    return judges[task.index].Run(plan->type, task.poll);
-  }));
-  int64_t reader_memory = 0;
-  for (const StripeJudge& judge : judges) {
-    reader_memory = std::max(reader_memory, judge.reader_memory());
-  }
+  SKEP_ASSIGN_OR_RETURN(const int64_t reader_memory,
+                        JudgeStripes(fs, options, runner, plan->type, inputs));
   int64_t cost = 0;
   for (const auto& [number, bucket] : inputs->buckets)
     cost += AddBucketToPlan(number, bucket, plan);

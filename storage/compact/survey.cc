@@ -127,8 +127,15 @@ absl::StatusOr<std::unique_ptr<orc::Reader>> OpenStripes(fs::FileSystem& fs,
                                                          const orc::TimeDefaults& defaults) {
   auto opened = fs.OpenForRead(file.path);
   SKEP_RETURN_IF_ERROR(table::GoneIfNotFound(opened.status(), file.path));
+  return OpenStripes(*std::move(opened), file, defaults);
+}
+
+absl::StatusOr<std::unique_ptr<orc::Reader>> OpenStripes(
+    std::unique_ptr<fs::RandomAccessFile> opened,
+    const table::SourceFile& file,
+    const orc::TimeDefaults& defaults) {
   return orc::OpenReader(
-      *std::move(opened),
+      std::move(opened),
       {.logical_length = file.logical_length, .time_defaults = defaults, .tail = file.tail});
 }
 

@@ -61,5 +61,9 @@ absl::Status LoadTail(fs::FileSystem& fs, table::SourceFile* file);
 absl::StatusOr<std::unique_ptr<orc::Reader>> OpenStripes(fs::FileSystem& fs,
                                                          const table::SourceFile& file,
                                                          const orc::TimeDefaults& defaults);
+absl::StatusOr<std::unique_ptr<orc::Reader>> OpenStripes(
+    std::unique_ptr<fs::RandomAccessFile> opened,
+    const table::SourceFile& file,
+    const orc::TimeDefaults& defaults);
 
 }  // namespace skep::compact

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "storage/base/status_macros.h"
+#include "storage/fs/location.h"
 
 namespace skep::compact {
 namespace {
@@ -126,6 +127,10 @@ absl::Status TaskRunner::Run(size_t count,
     SKEP_RETURN_IF_ERROR(body(task));
   }
   return absl::OkStatus();
+}
+
+TaskRunner TaskRunner::ForRequests(const std::string& dir) const {
+  return {threads > 1 && fs::IsUri(dir) ? kRemoteOpens : threads, poll};
 }
 
 size_t AvailableCores() {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <string>
 
 #include <absl/status/status.h>
 
@@ -27,8 +28,12 @@ struct TaskRunner {
 
   // Returns the error of the lowest task that failed, once all threads have ended.
   absl::Status Run(size_t count, const std::function<absl::Status(const Task&)>& body) const;
+  // For tasks that read a little of each file below `dir`. On remote storage they mostly wait.
+  TaskRunner ForRequests(const std::string& dir) const;
 };
 
+// How many files of a remote directory are opened at once.
+inline constexpr size_t kRemoteOpens = 32;
 // For tasks that only wait while an object store copies.
 inline constexpr size_t kObjectCopyThreads = 8;
 

@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/table/for_each.h"
 #include "storage/table/sources.h"
 
 namespace skep::compact {
@@ -117,6 +118,20 @@ absl::StatusOr<KeyDigest> WrittenEvents(fs::FileSystem& fs,
   if (!found.ok()) return Wrong(path, "cannot be read: " + MessageOf(found.status()));
   if (found->count == 0) return Wrong(path, "should not be there");
   return *found;
+}
+
+absl::Status FetchStripeFooters(fs::CachingFileSystem& fs, const std::string& path) {
+  constexpr size_t kMaxKept = 100;
+  SKEP_ASSIGN_OR_RETURN(const auto file, fs.OpenForRead(path));
+  table::SourceFile source{.path = path};
+  SKEP_RETURN_IF_ERROR(LoadTail(fs, &source));
+  const std::vector<orc::Stripe>& stripes = source.tail->stripes;
+  return table::ForEachRequest(path, std::min(stripes.size(), kMaxKept), [&](size_t i) {
+    const orc::Stripe& stripe = stripes[i];
+    char byte = 0;
+    return file->ReadAt(
+        static_cast<int64_t>(stripe.offset + stripe.index_length + stripe.data_length), 1, &byte);
+  });
 }
 
 absl::Status VerifyOutput(const std::string& path,

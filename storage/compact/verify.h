@@ -9,6 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "storage/compact/survey.h"
+#include "storage/fs/caching_file_system.h"
 
 namespace skep::compact {
 
@@ -31,5 +32,9 @@ absl::StatusOr<KeyDigest> WrittenEvents(fs::FileSystem& fs,
 absl::Status VerifyOutput(const std::string& path,
                           const KeyDigest& written,
                           const KeyDigest& expected);
+
+// Prepares WrittenEvents of a remote file, which would else wait for one request for each stripe.
+// The file keeps the bytes after a footer too, among which are the next stripe's row ids.
+absl::Status FetchStripeFooters(fs::CachingFileSystem& fs, const std::string& path);
 
 }  // namespace skep::compact

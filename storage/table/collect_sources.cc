@@ -9,6 +9,7 @@
 #include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
@@ -227,9 +228,9 @@ class Collector {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
-                                                          const std::string& dir) {
-  std::vector<std::string> files;
+absl::StatusOr<std::vector<fs::DirEntry>> ListVisibleEntries(fs::FileSystem& fs,
+                                                             const std::string& dir) {
+  std::vector<fs::DirEntry> files;
   const auto visit = [&](fs::TreeEntry& entry) {
     if (entry.name == acid::kUnfinishedFile) {
       return MalformedError(fs::ParentPath(entry.path),
@@ -240,11 +241,17 @@ absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
     if (entry.skip || entry.kind == fs::EntryKind::kDirectory) return absl::OkStatus();
     if (entry.kind != fs::EntryKind::kFile)
       return MalformedError(entry.path, "is neither a file nor a directory");
-    files.push_back(entry.relative);
+    files.push_back({.name = entry.relative, .size = entry.size});
     return absl::OkStatus();
   };
   SKEP_RETURN_IF_ERROR(fs::WalkTree(fs, dir, visit, GoneIfNotFound));
   return files;
+}
+
+absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
+                                                          const std::string& dir) {
+  SKEP_ASSIGN_OR_RETURN(const std::vector<fs::DirEntry> files, ListVisibleEntries(fs, dir));
+  return Transformed(files, &fs::DirEntry::name);
 }
 
 absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files) {

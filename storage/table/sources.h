@@ -35,6 +35,9 @@ absl::StatusOr<acid::Listing> ListDirectory(fs::FileSystem& fs, const std::strin
 // The files at any depth of a base or delta, relative to it, without hidden names and markers.
 absl::StatusOr<std::vector<std::string>> ListVisibleFiles(fs::FileSystem& fs,
                                                           const std::string& dir);
+// The same with the sizes that the listing shows.
+absl::StatusOr<std::vector<fs::DirEntry>> ListVisibleEntries(fs::FileSystem& fs,
+                                                             const std::string& dir);
 
 // A retried rename or a second `cp -r` leaves a directory inside itself. The nested directory is
 // safe to read only if it holds all the files. `files` is from ListVisibleFiles(dir).

@@ -13,6 +13,7 @@
 #include "storage/fs/storage_fault.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/properties/ownership.h"
+#include "storage/table/for_each.h"
 #include "storage/table/record/foreign_writes.h"
 #include "storage/table/record/manifest.h"
 #include "storage/table/record/recorded_files.h"
@@ -30,8 +31,16 @@ std::optional<std::string> FindCleanedInput(fs::FileSystem& fs,
                                             TxnId adopted_bound) {
   const auto manifest = table::ReadManifest(fs, fs::JoinPath(dir, output.name));
   if (!manifest.ok() || !manifest->has_value()) return std::nullopt;
-  for (const auto& [file, size] : **manifest) {
-    if (!absl::IsNotFound(fs.Stat(fs::JoinPath(dir, file)).status())) continue;
+  const std::vector<std::pair<std::string, int64_t>> inputs((*manifest)->begin(),
+                                                            (*manifest)->end());
+  std::vector<absl::Status> found(inputs.size());
+  table::ForEachRequest(dir, inputs.size(), [&](size_t i) {
+    found[i] = fs.Stat(fs::JoinPath(dir, inputs[i].first)).status();
+    return absl::OkStatus();
+  }).IgnoreError();
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    if (!absl::IsNotFound(found[i])) continue;
+    const std::string& file = inputs[i].first;
     const auto parsed = acid::ParseDirName(file.substr(0, file.find('/')));
     const acid::AcidDirName original{.kind = acid::DirKind::kBase};
     const acid::AcidDirName input = parsed.ok() ? parsed->value_or(original) : original;

@@ -61,19 +61,18 @@ absl::Status FinishRename(fs::FileSystem& fs, const std::string& from, const std
   return fs.RemoveTree(from);
 }
 
-absl::StatusOr<std::optional<TrashBatch>> FindInterruptedMove(fs::FileSystem& fs,
-                                                              const std::string& dir,
-                                                              const std::string& name,
-                                                              TrashReason reason) {
-  if (fs.RenamesAtomically(dir)) return std::nullopt;
+// The batches into which moves for `reason` were interrupted, by what they were moving.
+absl::StatusOr<std::map<std::string, TrashBatch>> FindInterruptedMoves(fs::FileSystem& fs,
+                                                                       const std::string& dir,
+                                                                       TrashReason reason) {
+  std::map<std::string, TrashBatch> moves;
+  if (fs.RenamesAtomically(dir)) return moves;
   SKEP_ASSIGN_OR_RETURN(const std::vector<MarkedBatch> batches, ListMarkedBatches(fs, dir));
   for (const MarkedBatch& marked : batches) {
-    if (marked.batch.reason == reason && !marked.expired &&
-        std::ranges::count(marked.moving, name) > 0) {
-      return marked.batch;
-    }
+    if (marked.batch.reason != reason || marked.expired) continue;
+    for (const std::string& name : marked.moving) moves.emplace(name, marked.batch);
   }
-  return std::nullopt;
+  return moves;
 }
 
 absl::Status BeginMove(fs::FileSystem& fs,
@@ -81,7 +80,8 @@ absl::Status BeginMove(fs::FileSystem& fs,
                        const std::string& name,
                        const std::string& batch_path) {
   const std::string target = fs::JoinPath(batch_path, name);
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
+  if (name.find('/') != name.npos)
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
   if (fs.RenamesAtomically(dir)) return fs.RenameNoReplace(fs::JoinPath(dir, name), target);
   const std::string marker = MovingMarker(batch_path, name);
   SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, ""));
@@ -280,15 +280,23 @@ std::string TrashBatch::PathIn(const std::string& dir) const {
   return fs::JoinPath(fs::JoinPath(dir, acid::kTrashDir), Name());
 }
 
-absl::Status MoveToTrash(fs::FileSystem& fs,
-                         const std::string& dir,
-                         const std::string& name,
-                         const TrashBatch& batch) {
-  if (batch.reason != TrashReason::kDropped) {
-    SKEP_ASSIGN_OR_RETURN(const auto begun, FindInterruptedMove(fs, dir, name, batch.reason));
-    if (begun) return FinishMove(fs, dir, name, begun->PathIn(dir));
+absl::Status TrashMover::Move(const std::string& name) {
+  SKEP_ASSIGN_OR_RETURN(const std::optional<TrashBatch> begun, Prepare(name));
+  return begun ? FinishMove(fs_, dir_, name, begun->PathIn(dir_))
+               : BeginMove(fs_, dir_, name, batch_.PathIn(dir_));
+}
+
+absl::StatusOr<std::optional<TrashBatch>> TrashMover::Prepare(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  if (batch_.reason != TrashReason::kDropped) {
+    if (!interrupted_) {
+      SKEP_ASSIGN_OR_RETURN(interrupted_, FindInterruptedMoves(fs_, dir_, batch_.reason));
+    }
+    if (interrupted_->contains(name)) return interrupted_->at(name);
   }
-  return BeginMove(fs, dir, name, batch.PathIn(dir));
+  if (!created_) SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(batch_.PathIn(dir_)));
+  created_ = true;
+  return std::nullopt;
 }
 
 absl::Status ForgetFinishedMoves(fs::FileSystem& fs, const std::string& dir) {
@@ -315,8 +323,8 @@ absl::Status TrashDirectory(fs::FileSystem& fs,
   TrashBatch batch{now, TrashReason::kDropped};
   // Nobody repeats the move of an external table, whose directory may have a new use by now.
   if (!write_ids.empty()) {
-    SKEP_ASSIGN_OR_RETURN(const auto begun, FindInterruptedMove(fs, parent, name, batch.reason));
-    if (begun) return FinishMove(fs, parent, name, begun->PathIn(parent));
+    SKEP_ASSIGN_OR_RETURN(const auto begun, FindInterruptedMoves(fs, parent, batch.reason));
+    if (begun.contains(name)) return FinishMove(fs, parent, name, begun.at(name).PathIn(parent));
   }
   while (fs.Stat(batch.PathIn(parent)).ok()) batch.time += std::chrono::milliseconds(1);
   const std::string path = batch.PathIn(parent);

@@ -7,9 +7,12 @@
 // restore or expiry has left incomplete is known as such (trash_markers.h).
 
 #include <functional>
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -32,12 +35,34 @@ struct TrashBatch {
   std::string PathIn(const std::string& dir) const;
 };
 
-// Moves `name`, a path relative to `dir`, into the batch. The caller syncs `dir` and the batch.
-// A move of the cleaner's that was interrupted is finished in the batch where it began.
-absl::Status MoveToTrash(fs::FileSystem& fs,
-                         const std::string& dir,
-                         const std::string& name,
-                         const TrashBatch& batch);
+// Moves entries of `dir` into one batch. The caller syncs `dir` and the batch. Thread-safe.
+class TrashMover {
+ public:
+  TrashMover(fs::FileSystem& fs, std::string dir, TrashBatch batch)
+      : fs_(fs), dir_(std::move(dir)), batch_(batch) {}
+
+  // `name` is relative to `dir`. A move of the cleaner's that was interrupted is finished in the
+  // batch where it began.
+  absl::Status Move(const std::string& name);
+
+ private:
+  // Returns that batch, or else makes sure that its own exists.
+  absl::StatusOr<std::optional<TrashBatch>> Prepare(const std::string& name);
+
+  fs::FileSystem& fs_;
+  const std::string dir_;
+  const TrashBatch batch_;
+  std::mutex mutex_;  // guards everything below
+  std::optional<std::map<std::string, TrashBatch>> interrupted_;
+  bool created_ = false;
+};
+
+inline absl::Status MoveToTrash(fs::FileSystem& fs,
+                                const std::string& dir,
+                                const std::string& name,
+                                const TrashBatch& batch) {
+  return TrashMover(fs, dir, batch).Move(name);
+}
 
 // Removes the markers of the cleaner's moves that were interrupted only after their last object.
 absl::Status ForgetFinishedMoves(fs::FileSystem& fs, const std::string& dir);
@@ -101,7 +126,7 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
                                                           const std::string& destination);
 
 // Deletes the batches that `is_due` selects, and the trash itself if that empties it. Keeps one
-// whose move or restore can still be finished. Must not run concurrently with MoveToTrash.
+// whose move or restore can still be finished. Must not run concurrently with a move.
 using TrashFilter = std::function<bool(const TrashBatch&)>;
 absl::Status ExpireBatchesIf(fs::FileSystem& fs, const std::string& dir, const TrashFilter& is_due);
 // The same for one batch, which need not exist.

@@ -356,8 +356,8 @@ absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
                                         TableKind kind,
                                         FileTimes* times) {
   FileSizes files;
-  SKEP_ASSIGN_OR_RETURN(const auto visible, ListVisibleFiles(fs, fs::JoinPath(dir, name.name)));
-  for (const std::string& file : visible) {
+  SKEP_ASSIGN_OR_RETURN(const auto visible, ListVisibleEntries(fs, fs::JoinPath(dir, name.name)));
+  for (const auto& [file, entry_kind, listed_size] : visible) {
     if (kind == TableKind::kFullAcid && !acid::IsDataFileName(fs::BaseName(file))) continue;
     const std::string relative = fs::JoinPath(name.name, file);
     const std::string path = fs::JoinPath(dir, relative);
@@ -365,7 +365,9 @@ absl::StatusOr<FileSizes> ListDataFiles(fs::FileSystem& fs,
     if (MayBeBatch(kind, name)) {
       SKEP_ASSIGN_OR_RETURN(flushed, ReadFlushLength(fs, path));
     }
-    const absl::StatusOr<fs::FileInfo> info = fs.Stat(path);
+    const bool listing_suffices = listed_size && times == nullptr && !FilesMayGrow(kind, name);
+    const absl::StatusOr<fs::FileInfo> info =
+        listing_suffices ? fs::FileInfo{.size = *listed_size} : fs.Stat(path);
     if (absl::IsNotFound(info.status())) {
       // A directory that was cleaned or unmounted since the listing must not look empty.
       const std::string listed = fs::JoinPath(dir, name.name);
