@@ -7,6 +7,7 @@
 #include "client/metastore/follow_plan.h"
 #include "client/metastore/hive_definition.h"
 #include "client/metastore/table_import.h"
+#include "client/session/registration.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/catalog_wire.h"
 #include "storage/base/status_macros.h"
@@ -87,7 +88,7 @@ class HivePromotion {
         wire::RequestToRegister(wire::RequestToCreate(row));
     request.set_valid_txns(FormatTxnList(txns));
     request.set_valid_write_ids(FormatWriteIdList(table.write_ids));
-    auto found = c_.session.impl().Call(std::move(inspect));
+    auto found = CallInspect(c_.session, std::move(inspect));
     const std::string parent = fs::ParentPath(row.location);
     if (!fs::IsInsideAny(roots_, parent) ||
         (ReasonOf(found.status()) == ErrorReason::kLocationNotAllowed &&

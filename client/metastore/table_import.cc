@@ -7,6 +7,7 @@
 #include "client/metastore/all_write_ids.h"
 #include "client/metastore/fence.h"
 #include "client/session/definitions.h"
+#include "client/session/registration.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "proto/hive/attachments.h"
@@ -113,8 +114,8 @@ absl::StatusOr<RegisteredTable> TableImport::Define() {
     v1::RegisterTableRequest& request = *inspect.mutable_request() =
         wire::RequestToRegister(create);
     SKEP_RETURN_IF_ERROR(AddLists(request));
-    return dry_run_ ? RegisteredTableOf(session_.impl().Call(inspect))
-                    : RegisteredTableOf(session_.impl().Call(request));
+    return dry_run_ ? RegisteredTableOf(CallInspect(session_, inspect))
+                    : RegisteredTableOf(CallRegister(session_, request));
   }
   SKEP_RETURN_IF_ERROR(
       wire::SchemaFromProto(create.columns(), create.partition_columns(), create.bucketing())

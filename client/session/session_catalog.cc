@@ -4,6 +4,7 @@
 
 #include "client/session/check_text.h"
 #include "client/session/partition_storage.h"
+#include "client/session/registration.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_alteration.h"
 #include "client/session/table_wire.h"
@@ -33,10 +34,10 @@ absl::StatusOr<RegisteredTable> Session::RegisterTable(const RegisterSpec& spec)
     SKEP_RETURN_IF_ERROR(SetDefinition(*spec.definition, &request));
     if (spec.definition->external) (*request.mutable_properties())["EXTERNAL"] = "TRUE";
   }
-  if (!spec.dry_run) return RegisteredTableOf(impl_->Call(std::move(request)));
+  if (!spec.dry_run) return RegisteredTableOf(CallRegister(*this, std::move(request)));
   v1::InspectTableRequest inspect;
   *inspect.mutable_request() = std::move(request);
-  return RegisteredTableOf(impl_->Call(std::move(inspect)));
+  return RegisteredTableOf(CallInspect(*this, std::move(inspect)));
 }
 
 absl::StatusOr<TableDescription> Session::GetTable(const TableName& name) {

@@ -10,6 +10,7 @@
 
 #include "server/duties/adopted_lists.h"
 #include "server/duties/restore/write_inspection.h"
+#include "storage/acid/names.h"
 #include "storage/acid/obsolete.h"
 #include "storage/acid/selection.h"
 #include "storage/base/status_macros.h"
@@ -54,6 +55,29 @@ absl::StatusOr<TableKind> KindOf(const TableName& name, const GivenDefinition& d
         {{"table", name.ToString()}});
   }
   return ManagedKind(definition.format, definition.properties);
+}
+
+// Lists the directories of `location`'s container that may hold tables, the upper ones first.
+void ListAroundTables(fs::FileSystem& fs, const std::string& location) {
+  constexpr size_t kMaxListings = 500;
+  std::vector<std::string> dirs = {location};
+  while (fs::ParentPath(dirs[0]) != dirs[0]) dirs[0] = fs::ParentPath(dirs[0]);
+  for (size_t done = 0; done < dirs.size();) {
+    std::vector<std::vector<fs::DirEntry>> level(dirs.size() - done);
+    table::ForEachRequest(location, level.size(), [&](size_t i) {
+      level[i] = fs.List(dirs[done + i]).value_or(std::vector<fs::DirEntry>());
+      return absl::OkStatus();
+    }).IgnoreError();
+    for (const std::vector<fs::DirEntry>& entries : level) {
+      const std::string parent = dirs[done++];
+      for (const fs::DirEntry& entry : entries) {
+        if (entry.kind == fs::EntryKind::kDirectory && !parent.ends_with(".db") &&
+            !acid::IsAcidDirName(entry.name) && !table::IsPartitionEntry(entry) &&
+            dirs.size() < kMaxListings)
+          dirs.push_back(fs::JoinPath(parent, entry.name));
+      }
+    }
+  }
 }
 
 class Scan {
@@ -111,10 +135,23 @@ class Scan {
     return absl::OkStatus();
   }
 
+  // WASB renames a directory blob by blob, and its marker last. Any journal lies beside the old
+  // place, and the filesystem refuses both places once a listing has shown it.
+  absl::Status CheckNotArriving() {
+    ListAroundTables(fs_, request_.location);
+    SKEP_RETURN_IF_ERROR(fs_.Stat(request_.location).status());
+    Note(Printable(request_.location) +
+         " has no directory marker, as while Hadoop renames or copies a table to it. If its files "
+         "are still arriving, drop the table without PURGE and register it again later.");
+    return absl::OkStatus();
+  }
+
   absl::Status CheckLocation() {
     SKEP_RETURN_IF_ERROR(CheckOutsideAcidDirectories());
     absl::StatusOr<fs::FileInfo> info = fs_.Stat(request_.location);
     if (!info.ok() && !absl::IsNotFound(info.status())) return info.status();
+    if (info.ok() && info->is_implied && fs::ServiceOf(request_.location) == fs::Service::kAzure)
+      return CheckNotArriving();
     if (info.ok() && info->kind == fs::EntryKind::kDirectory) return absl::OkStatus();
     return MakeError(ErrorReason::kInvalidRequest,
                      fmt::format("{} {}: give the directory of the table",
@@ -145,12 +182,14 @@ class Scan {
   }
 
   absl::Status ListAll() {
-    for (const std::string& partition : directories_) {
-      SKEP_ASSIGN_OR_RETURN(acid::Listing listing, table::ListDirectory(fs_, PathOf(partition)));
-      SKEP_RETURN_IF_ERROR(CheckOriginalsAreOwn(PathOf(partition), listing));
-      listings_.emplace_back(partition, std::move(listing));
-    }
-    return absl::OkStatus();
+    listings_.resize(directories_.size());
+    return table::ForEachRequest(
+        request_.location, listings_.size(), [&](size_t i) -> absl::Status {
+          auto& [partition, listing] = listings_[i];
+          partition = directories_[i];
+          SKEP_ASSIGN_OR_RETURN(listing, table::ListDirectory(fs_, PathOf(partition)));
+          return CheckOriginalsAreOwn(PathOf(partition), listing);
+        });
   }
 
   // The cleaner removes original files, and a conversion to insert-only moves them. Through a link
@@ -273,6 +312,44 @@ class Scan {
     return absl::OkStatus();
   }
 
+  struct PartitionFiles {
+    acid::Selection selection;
+    std::vector<table::UnreadFile> unread;
+    FileSizes found;
+    std::map<int32_t, table::BucketSources> sources;  // of a full-ACID table
+  };
+
+  // Thread-safe.
+  absl::Status ReadPartition(size_t index,
+                             const WriteIdSnapshot& write_ids,
+                             const acid::Visibility& visibility,
+                             PartitionFiles& files) {
+    const auto& [partition, listing] = listings_[index];
+    const std::string dir = PathOf(partition);
+    const TableKind kind = result_.command.kind;
+    SKEP_ASSIGN_OR_RETURN(files.selection, acid::SelectDirectories(listing, write_ids, visibility));
+    SKEP_ASSIGN_OR_RETURN(
+        files.unread,
+        compact::FindSkippedFiles(fs_, dir, files.selection, write_ids, visibility, kind));
+    if (kind == TableKind::kInsertOnly) {
+      SKEP_ASSIGN_OR_RETURN(files.found, table::ListDataFiles(fs_, dir, files.selection, kind));
+      SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, dir, listing));
+    } else {
+      auto sources = table::CollectSources(fs_, dir, files.selection, &files.found);
+      if (!sources.ok()) return WithWayOut(sources.status());
+      files.sources = *std::move(sources);
+      table::AddEmptyDirectories(files.selection, files.found);
+    }
+    files.found.merge(MissedFiles(dir, files.selection, write_ids, visibility));
+    for (const auto& [bucket, of_bucket] : files.sources) {
+      for (const auto* list : {&of_bucket.inserts, &of_bucket.deletes}) {
+        for (const table::SourceFile& file : *list)
+          SKEP_RETURN_IF_ERROR(table::CheckNoLegacyEvents(fs_, file));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckFiles() {
     WriteIdSnapshot write_ids;
     write_ids.table = request_.name;
@@ -286,34 +363,23 @@ class Scan {
     table::SchemaInference inference(fs_, request_.location);
     state::RegisterTable& command = result_.command;
     table::FieldSpelling spelling(fs_, command.schema.columns, command.format, command.properties);
-    for (const auto& [partition, listing] : listings_) {
-      SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
-                            acid::SelectDirectories(listing, write_ids, visibility));
-      const TableKind kind = result_.command.kind;
-      SKEP_RETURN_IF_ERROR(NoteUnread(compact::FindSkippedFiles(
-          fs_, PathOf(partition), selection, write_ids, visibility, kind)));
-      FileSizes missed = MissedFiles(PathOf(partition), selection, write_ids, visibility);
-      if (kind == TableKind::kInsertOnly) {
-        SKEP_ASSIGN_OR_RETURN(FileSizes found,
-                              table::ListDataFiles(fs_, PathOf(partition), selection, kind));
-        Record(partition, std::move(found), std::move(missed));
-        SKEP_RETURN_IF_ERROR(table::CheckInsertOnly(fs_, PathOf(partition), listing));
-        if (command.format == FileFormat::kAvro) {
-          SKEP_RETURN_IF_ERROR(spelling.AddDirectory(PathOf(partition), selection, kind));
-        }
-        continue;
-      }
-      FileSizes found;
-      auto sources = table::CollectSources(fs_, PathOf(partition), selection, &found);
-      if (!sources.ok()) return WithWayOut(sources.status());
-      table::AddEmptyDirectories(selection, found);
-      Record(partition, std::move(found), std::move(missed));
-      inference.Add(PathOf(partition), *sources);
-      for (const auto& [bucket, files] : *sources) {
-        for (const auto* list : {&files.inserts, &files.deletes}) {
-          for (const table::SourceFile& file : *list) {
-            SKEP_RETURN_IF_ERROR(table::CheckNoLegacyEvents(fs_, file));
-          }
+    // Only a few partitions' footers are in memory at once.
+    const size_t step = fs::IsUri(request_.location) ? 16 : 1;
+    for (size_t first = 0; first < listings_.size(); first += step) {
+      std::vector<PartitionFiles> group(std::min(step, listings_.size() - first));
+      SKEP_RETURN_IF_ERROR(table::ForEachRequest(request_.location, group.size(), [&](size_t i) {
+        return ReadPartition(first + i, write_ids, visibility, group[i]);
+      }));
+      for (size_t i = 0; i < group.size(); ++i) {
+        const std::string& partition = listings_[first + i].first;
+        PartitionFiles& files = group[i];
+        SKEP_RETURN_IF_ERROR(NoteUnread(files.unread));
+        Record(partition, std::move(files.found));
+        if (command.kind != TableKind::kInsertOnly) {
+          inference.Add(PathOf(partition), files.sources);
+        } else if (command.format == FileFormat::kAvro) {
+          SKEP_RETURN_IF_ERROR(
+              spelling.AddDirectory(PathOf(partition), files.selection, command.kind));
         }
       }
     }
@@ -331,9 +397,8 @@ class Scan {
   }
 
   // The files go into one write batch. If they are too many, the sweeper records them instead.
-  void Record(const std::string& partition, FileSizes found, FileSizes missed) {
+  void Record(const std::string& partition, FileSizes found) {
     constexpr size_t kMaxFiles = 100'000;
-    found.merge(missed);
     auto& files = result_.command.files;
     file_count_ += found.size();
     if (file_count_ > kMaxFiles) files.reset();

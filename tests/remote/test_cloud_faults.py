@@ -54,6 +54,15 @@ class CloudFaults(FaultTest):
         self.live_a_tables_life()
         self.assertEqual(kinds, self.writes)
 
+    def test_stripes_of_every_size_are_copied(self) -> None:
+        table = self.table_for_large_input()
+        self.ctl("ingest", table, self.large_input())
+        self.ctl("sql", f"ALTER TABLE {table} SET TBLPROPERTIES ('orc.stripe.size' = '64000000')")
+        self.ctl("ingest", table, self.large_input())
+        self.compact(table, "major")
+        self.assertRegex((self.home / "log").read_text(), r"compaction.merged .*bytes_copied=4\d{7} bytes_rewritten=0")
+        self.assertTrue([row["s"] for row in self.read(table)] == 2 * [f"{row:04}{'x' * 10_000}" for row in range(2200)])
+
     def test_throttling_and_broken_downloads_are_retried(self) -> None:
         table = self.table_with(1)
         for pattern in ("(PUT|POST) .*delta_0+2.*/bucket", "(PUT|POST) .*base.*/bucket", "GET .*prefix=.*delta_0+1"):
@@ -143,6 +152,21 @@ class FlatAzureFaults(AzureFaults):
             self.start_daemon()
             self.fails("has not finished renaming", "register", "table", f"d.{name}", half)
             self.warehouse.request("DELETE", path_of(journal))
+
+    def test_a_table_that_arrives_from_outside_the_warehouse(self) -> None:
+        table = self.table_with(1)
+        delta, half = self.entries(table)[0], f"{self.warehouse.root}/d.db/arriving"
+        self.warehouse.put(f"{half}/{delta}/bucket_00000", self.warehouse.request("GET", f"{path_of(self.uri(table))}/{delta}/bucket_00000"))
+        journal = f"{self.warehouse.root}-old/user/etl/tables/t-RenamePending.json"
+        self.warehouse.put(journal, json.dumps({"NewFolderName": path_of(half)[1:]}).encode())
+        self.fails(f"hadoop fs -ls {self.warehouse.root}-old/user/etl/tables", "register", "table", "d.arriving", half)
+        self.warehouse.request("DELETE", path_of(journal))
+        done = self.try_ctl("register", "table", "d.arriving", half)
+        self.assertIn("has no directory marker", done.stdout + done.stderr)
+        self.assertEqual(self.keys("d.arriving"), [1])
+        self.ctl("drop", "table", table, "--yes")
+        done = self.try_ctl("register", "table", "d.marked", self.uri(table))
+        self.assertEqual((done.returncode, "marker" in done.stdout + done.stderr), (0, False))
 
 
 class DataLakeFaults(AzureFaults):

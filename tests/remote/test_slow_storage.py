@@ -160,6 +160,9 @@ class Queries(SlowStorageTest):
         reads = self.server.inject("GET .*/spread/.*/bucket_00000", meet, times=10**6)
         self.assertEqual(self.ctl("sql", "SELECT sum(k) FROM spread", "-o", "hive"), "6\n")
         self.assertEqual(reads.hits, 3)
+        self.ctl("drop", "table", "default.spread", "--yes")
+        self.ctl("register", "table", "default.again", self.warehouse.root + "/default.db/spread")
+        self.assertEqual(reads.hits, 6)
 
 
 class LargeTable(SlowStorageTest):
@@ -187,6 +190,15 @@ class LargeTable(SlowStorageTest):
     def markers(self) -> dict:
         with self.server.lock:
             return {key: data for key, (data, _) in self.server.objects.items() if ".skep-warehouse" in key}
+
+    def test_a_registration_outlasts_the_usual_deadline(self) -> None:
+        table = self.table_with(1)
+        self.ctl("drop", "table", table, "--yes")
+        _, released = self.stall_all(f"GET .*/{table[2:]}/.*/bucket_00000")
+        self.assertIn("DEADLINE_EXCEEDED", self.try_ctl("register", "table", "d.tried", self.uri(table), "--dry-run", "--timeout", "1s").stderr)
+        threading.Timer(11, released.set).start()
+        self.ctl("register", "table", "d.late", self.uri(table))
+        self.assertEqual(self.keys("d.late"), [1])
 
     def test_only_a_read_waits_for_the_partitions_that_the_store_does_not_know(self) -> None:
         table = self.create_and_stop("grown")

@@ -10,6 +10,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/ddl/create_table.h"
+#include "client/session/registration.h"
 #include "client/session/table_info.h"
 #include "client/session/table_wire.h"
 #include "storage/base/status_macros.h"
@@ -123,9 +124,11 @@ absl::StatusOr<int> RunCommand(Run& run, const RegisterTable& options) {
   request.set_valid_write_ids(options.write_ids);
   request.set_valid_txns(options.txns);
   if (!options.ddl_file.empty()) SKEP_RETURN_IF_ERROR(FillFromDdl(run, name, options, &request));
-  SKEP_RETURN_IF_ERROR(run.global().dry_run
-                           ? PrintRegistered(run, "would register", run.Call(inspect))
-                           : PrintRegistered(run, "registered", run.Call(request)));
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  SKEP_RETURN_IF_ERROR(
+      run.global().dry_run
+          ? PrintRegistered(run, "would register", client::CallInspect(*session, inspect))
+          : PrintRegistered(run, "registered", client::CallRegister(*session, request)));
   return kDone;
 }
 

@@ -8,6 +8,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/table.h"
+#include "storage/table/for_each.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::table {
@@ -135,13 +136,19 @@ absl::StatusOr<std::vector<UnreadFile>> FindUnreadFiles(fs::FileSystem& fs,
       insert_only ? SearchArea::kInsertOnlyDirectory : SearchArea::kAcidDirectory;
   std::vector<UnreadFile> found;
   SKEP_RETURN_IF_ERROR(SearchUnread(fs, dir, SearchArea::kOriginals, 0, &found));
-  for (const acid::Judged& judged : selection.judged) {
+  std::vector<std::vector<UnreadFile>> inside(selection.judged.size());
+  SKEP_RETURN_IF_ERROR(ForEachRequest(dir, inside.size(), [&](size_t i) {
+    const acid::Judged& judged = selection.judged[i];
+    return judged.verdict == acid::Verdict::kChosen && acid::IsAcidDirName(judged.name)
+               ? SearchUnread(fs, fs::JoinPath(dir, judged.name), area, 0, &inside[i])
+               : absl::OkStatus();
+  }));
+  for (size_t i = 0; i < inside.size(); ++i) {
+    const acid::Judged& judged = selection.judged[i];
+    found.insert(found.end(), inside[i].begin(), inside[i].end());
+    if (judged.verdict != acid::Verdict::kForeign && acid::IsAcidDirName(judged.name)) continue;
     const bool chosen = judged.verdict == acid::Verdict::kChosen;
     const std::string path = fs::JoinPath(dir, judged.name);
-    if (judged.verdict != acid::Verdict::kForeign && acid::IsAcidDirName(judged.name)) {
-      if (chosen) SKEP_RETURN_IF_ERROR(SearchUnread(fs, path, area, 0, &found));
-      continue;
-    }
     if ((chosen && !insert_only) || acid::IsUnionDirName(judged.name)) continue;
     SKEP_ASSIGN_OR_RETURN(const bool data, MayHoldData(fs, dir, {.name = judged.name}));
     if (!data) continue;
