@@ -173,7 +173,7 @@ groups:
           summary: "A replica is further behind than monitor.max_replica_lag"
           action: "skepctl doctor"
       - alert: SkepNeedsAttention
-        expr: skep_health_findings{check=~"no_root|cleaner_off|clock_was_ahead|scrub_behind|leftover_files|held_retention|blocked_erasure|bloated_database|standby_roots|standby_version"} > 0
+        expr: skep_health_findings{check=~"no_root|unreadable_root|cleaner_off|clock_was_ahead|scrub_behind|leftover_files|held_retention|blocked_erasure|bloated_database|standby_roots|standby_version"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -18,6 +18,7 @@ struct RootStatus {
   std::string root;
   absl::Status problem;  // why it is not recognized
   std::optional<fs::DiskSpace> space;
+  absl::Status listing = absl::OkStatus();  // of a remote root that could not be marked
 };
 
 // As of the start of a pass.

@@ -32,7 +32,8 @@ class WarehouseRoots::Watcher {
           const RootIdentity::Store& store,
           const RootMarker& stored,
           bool configured)
-      : identity_(
+      : fs_(fs),
+        identity_(
             fs, random, store, stored, state.locations().DirectoriesIn(stored.root, kMaxWitnesses)),
         configured_(configured),
         marked_at_(state.locations().Stamp()) {}
@@ -44,6 +45,7 @@ class WarehouseRoots::Watcher {
     RootStatus status{identity_.root(), identity_.problem(), std::nullopt};
     const absl::MutexLock lock(&mutex_);
     if (status.problem.ok()) status.space = space_;
+    if (status.problem.ok()) status.listing = listing_;
     return status;
   }
 
@@ -96,8 +98,12 @@ class WarehouseRoots::Watcher {
     }
     failing_ = failed;
     const std::optional<fs::DiskSpace> space = fs::SpaceAt(identity_.root());
+    const absl::Status listing = failed && fs::IsUri(identity_.root())
+                                     ? fs::IgnoreNotFound(fs_.List(identity_.root()).status())
+                                     : absl::OkStatus();
     const absl::MutexLock lock(&mutex_);
     space_ = space;
+    listing_ = listing;
     marked_at_ = facts.stamp;
     owes_advance_ = facts.written && !status.ok();
   }
@@ -110,6 +116,7 @@ class WarehouseRoots::Watcher {
     });
   }
 
+  fs::FileSystem& fs_;
   RootIdentity identity_;
   const bool configured_;
   std::atomic<bool> in_use_ = true;
@@ -120,6 +127,7 @@ class WarehouseRoots::Watcher {
   absl::Mutex mutex_;
   state::WorkStamp marked_at_ ABSL_GUARDED_BY(mutex_);
   std::optional<fs::DiskSpace> space_ ABSL_GUARDED_BY(mutex_);
+  absl::Status listing_ ABSL_GUARDED_BY(mutex_);
   bool owes_advance_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

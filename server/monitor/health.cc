@@ -74,6 +74,15 @@ void FindUnrecognizedRoot(const Overview& o, Findings& found) {
   }
 }
 
+void FindUnreadableRoot(const Overview& o, Findings& found) {
+  for (const duties::RootStatus& root : o.daemon.roots) {
+    if (!root.listing.ok()) {
+      found.push_back({"on the server, " + MessageOf(root.listing),
+                       "skepd reads its credentials when it starts"});
+    }
+  }
+}
+
 void FindNoRoot(const Overview& o, Findings& found) {
   if (o.daemon.warehouse_roots.empty())
     found.push_back({"no table can be created", "set warehouse.roots"});
@@ -411,6 +420,7 @@ constexpr HealthCheck kHealthChecks[] = {
     {kDamagedFiles, "files", FindDamagedFiles, "", Severity::kCritical},
     {"suspended_table", "tables", FindSuspendedTable, kShowStatus, Severity::kCritical},
     {"no_root", "warehouse", FindNoRoot, kCheckConfig},
+    {"unreadable_root", "warehouse", FindUnreadableRoot, "journalctl -u skepd"},
     {"outside_roots", "warehouse", FindOutsideRoots},
     {"unreviewed_restore", "restore", FindUnreviewedRestore},
     {"cleaner_off", "cleaner", FindCleanerOff, kCheckConfig},

@@ -190,10 +190,10 @@ void AddHealth(const Overview& overview, Families& out) {
       .Add(overview.outside_roots.size());
   out.Family("skep_warehouse_recognized",
              "0 while a root is unmounted, replaced or an older copy.");
-  for (const auto& [root, problem, space] : overview.daemon.roots)
+  for (const auto& [root, problem, space, listing] : overview.daemon.roots)
     out.Add(problem.ok(), {{"root", Printable(root)}});
   out.Family("skep_warehouse_free_bytes", "Free space on the filesystem of a local root.");
-  for (const auto& [root, problem, space] : overview.daemon.roots) {
+  for (const auto& [root, problem, space, listing] : overview.daemon.roots) {
     if (space) out.Add(space->free_bytes, {{"root", Printable(root)}});
   }
   out.Family("skep_damaged_partitions", "Partitions whose files differ from the recorded ones.")

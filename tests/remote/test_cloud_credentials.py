@@ -9,6 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 from cloud_warehouses import AzureWarehouse, GcsWarehouse, warehouse_on_mock_azure, warehouse_on_mock_gcs
+from launcher import SKEPD, Skepd, wait_for
 from mock_azure import ACCOUNT, CLIENT_ID, CLIENT_SECRET, FEDERATED_TOKEN, KEY, SAS, TENANT, MockAzure, azure_error
 from mock_gcs import USER, MockGcs, gcs_error
 from mock_server import Reply
@@ -108,6 +109,15 @@ class AzureCredentials(CredentialsTest):
         self.check_refusal(table, self.application(AZURE_CLIENT_SECRET="hunter2"), "AZURE_CLIENT_SECRET", "invalid_client")
         with mock.patch.object(self.server, "sas_expired", True):
             self.check_refusal(table, {"AZURE_STORAGE_SAS_TOKEN": SAS}, "AZURE_STORAGE_SAS_TOKEN has not expired", "time frame")
+
+    def test_doctor_finds_the_daemons_wrong_key(self) -> None:
+        home = self.home / "second"
+        home.mkdir()
+        command = [SKEPD, "--server.listen", f"unix:{home}/socket", "--store.path", home / "skep.db", "--store.reserve", "1MiB",
+                   "--warehouse.roots", self.warehouse.root + "-second"]
+        with self.client_with({"AZURE_STORAGE_KEY": WRONG_KEY}), Skepd(command, home / "log", env=self.env):
+            wait_for(lambda: "check the key in AZURE_STORAGE_KEY" in self.try_ctl("-e", f"unix:{home}/socket", "doctor").stdout,
+                     "the finding")
 
     def test_a_workers_log_has_no_signature(self) -> None:
         table = self.table_with(1, 2)

@@ -322,9 +322,10 @@ class Examination {
       if (const auto uri = fs::SplitUri(path); uri && absl::IsNotFound(listed))
         listed = run_.io().fs.Stat(fmt::format("{}://{}", uri->scheme, uri->authority)).status();
       if (listed.ok()) continue;
+      unlisted_roots_.insert(path);
       Add("warehouse",
           MessageOf(listed),
-          fs::IsUri(path) ? "check the root, and give this host the server's storage settings"
+          fs::IsUri(path) ? "check the root, and that this host has the server's storage settings"
                           : "mount the warehouse here at the same path as on the server");
     }
   }
@@ -336,7 +337,7 @@ class Examination {
       if (!root.problem().empty()) continue;
       if (fs::IsUnrecognizedRoot(here)) {
         Add("warehouse", MessageOf(here), "this host cannot write its tables until then");
-      } else if (marker.id.empty()) {
+      } else if (marker.id.empty() && !unlisted_roots_.contains(marker.root)) {
         run_.Say("note: " + Printable(marker.root) +
                  " has no marker, so an older copy would be taken for it; skepd's log says why");
       }
@@ -368,6 +369,7 @@ class Examination {
   Run& run_;
   FileAuditor auditor_{run_};
   PatientRun patient_{run_};
+  std::set<std::string> unlisted_roots_;
   ProgressLine progress_{run_};
   std::string place_;  // the table that is being checked, for `progress_`
   const v1::GetStatusResponse status_;

@@ -92,9 +92,11 @@ std::string Transactions(const Overview& overview) {
 std::string Storage(const Overview& overview, const Inventory& inventory) {
   Rows rows;
   rows.reserve(overview.daemon.roots.size());
-  for (const auto& [root, problem, space] : overview.daemon.roots) {
+  for (const auto& [root, problem, space, listing] : overview.daemon.roots) {
     rows.push_back({root,
-                    problem.ok() ? "in use" : "not recognized",
+                    !problem.ok()  ? "not recognized"
+                    : listing.ok() ? "in use"
+                                   : "unreadable",
                     space
                         ? FormatBytes(space->free_bytes) + " of " + FormatBytes(space->total_bytes)
                         : "unknown"});
