@@ -200,6 +200,11 @@ absl::StatusOr<IngestProgress> RunIngest(client::Session& session, const IngestO
   } else if (committed > 0 && !options.merge) {
     message += "; leave committed rows out of the next run, which would add them again";
   }
+  if (committed > 0 && ReasonOf(status) != ErrorReason::kUnspecified) {
+    ErrorMetadata metadata = MetadataOf(status);
+    metadata["committed_rows"] = std::to_string(committed);
+    return MakeError(ReasonOf(status), message, std::move(metadata));
+  }
   absl::Status annotated(status.code(), message);
   status.ForEachPayload([&](auto url, const absl::Cord& cord) { annotated.SetPayload(url, cord); });
   return annotated;

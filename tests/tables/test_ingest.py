@@ -119,6 +119,17 @@ class Ingest(DaemonTest):
         self.assertEqual(self.keys(table), [1])
         self.fails("line 3", "ingest", f"{table}/p=1", stdin="k,p\n2,1\n3,2\n")
 
+    def test_an_error_after_a_commit_has_its_own_advice_only(self):
+        table = self.create("k int")
+        command = [SKEPCTL, "ingest", table, "--source", "s", "--commit-every", "1", "--format", "csv"]
+        with subprocess.Popen(command, env=self.env, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as first:
+            first.stdin.write(numbers(1).encode())
+            wait_for(lambda: self.keys(table) == [0], "the first commit")
+            self.ctl(*command[1:], stdin=numbers(3))
+            error = first.communicate(b"1\n")[1].decode()
+        self.assertIn("goes on after the last commit", error)
+        self.assertNotIn("Run the command again", error)
+
     def test_ctrl_c_aborts_the_open_transaction(self):
         table = self.create("k int")
         process = self.start(table)

@@ -22,7 +22,7 @@ std::string_view Remedy(const absl::Status& status) {
     case ErrorReason::kTxnAborted:
     case ErrorReason::kWriteConflict:
     case ErrorReason::kSnapshotTooOld:
-      return "Run the command again.";
+      return MetadataOf(status).contains("committed_rows") ? "" : "Run the command again.";
     case ErrorReason::kOutcomeUnknown:
     case ErrorReason::kRequestIdExpired:
       return "Check its outcome before you repeat it.";
