@@ -334,6 +334,7 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
                         SnapshotScan::Open(txn->core(), file_system, name, {.where = where}));
   SKEP_RETURN_IF_ERROR(CheckPartitionsAreUniform(*txn->core(), name));
   SKEP_RETURN_IF_ERROR(CheckOutsideTable(file_system, scan->table(), directory));
+  SKEP_RETURN_IF_ERROR(CheckOutsideTables(session, file_system, directory));
   const std::string data_dir = fs::JoinPath(directory, kExportData);
   SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
   absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };

@@ -12,6 +12,11 @@
 
 namespace skep::cli {
 
+bool Run::LacksLocalServer() {
+  const std::string address = endpoint();
+  return address.starts_with("unix:") && !io().fs.Stat(address.substr(5)).ok();
+}
+
 std::string Run::endpoint() const {
   if (!global().local_endpoint.empty()) return global().local_endpoint;
   return global().endpoint.empty() ? context_.endpoint : global().endpoint;

@@ -63,6 +63,8 @@ class Run {
 
   // Of the server.
   std::string endpoint() const;
+  // Whether the endpoint is a socket that does not exist.
+  bool LacksLocalServer();
   // Connects at the first use. Errors: kInvalidRequest for an endpoint that is none.
   absl::StatusOr<client::Session*> session();
   // The same for a command that writes for a long time. Each call waits up to --timeout for a

@@ -286,7 +286,8 @@ class TargetOpener {
                                         AdviseOtherLocation(options_)));
       }
     }
-    return absl::OkStatus();
+    return client::CheckOutsideTables(
+        session_, source_.fs(), location, AdviseOtherLocation(options_));
   }
 
   absl::Status Plan() {

@@ -13,6 +13,7 @@
 #include "server/rpc/table_changes.h"
 #include "server/rpc/ticket.h"
 #include "server/rpc/unary.h"
+#include "server/state/locations/locations.h"
 #include "server/state/replicas/replicas.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -102,6 +103,14 @@ absl::Status List(const v1::ListTablesRequest& request,
   SKEP_ASSIGN_OR_RETURN(const int64_t page, wire::PageSizeFromProto(request.page_size()));
   SKEP_ASSIGN_OR_RETURN(const std::string after,
                         wire::ReadPageToken(wire::FilterOf(request), request.page_token()));
+  if (request.with_dropped() && after.empty()) {
+    for (const DroppedTableRow& row : context.state.locations().AwaitingPurge()) {
+      if (!database.empty() && row.name.database != database) continue;
+      v1::Table* const table = response->add_dropped();
+      wire::ToProto(row.name, table->mutable_name());
+      table->set_location(row.location);
+    }
+  }
   std::string last;
   wire::PageBytes bytes;
   bool full = false;

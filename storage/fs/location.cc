@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
@@ -177,10 +178,15 @@ absl::StatusOr<std::string> RealLocation(FileSystem& fs, const std::string& loca
   return fs.Canonical(location);
 }
 
+std::string ResolvedPlace(FileSystem& fs, const std::string& path) {
+  if (path == "/" || path.empty()) return path;
+  const absl::StatusOr<std::string> real = fs.Canonical(path);
+  if (real.ok() || IsUri(path)) return real.value_or(path);
+  return JoinPath(ResolvedPlace(fs, ParentPath(path)), BaseName(path));
+}
+
 bool IsInsideAny(std::span<const std::string> roots, const std::string& location) {
-  return std::ranges::any_of(roots, [&](const std::string& root) {
-    return IsInside(root, location) || IsInRoot(location, root);
-  });
+  return std::ranges::any_of(roots, std::bind_front(IsInRoot, location));
 }
 
 std::string AbsoluteLocation(std::string_view directory, std::string_view given) {

@@ -51,6 +51,9 @@ absl::StatusOr<std::string> NormalizeExternalLocation(std::string_view given);
 // its spelling, which says how files are named and found.
 absl::StatusOr<std::string> RealLocation(FileSystem& fs, const std::string& location);
 
+// For comparing: with links resolved as far as it exists, and a URI in one spelling.
+std::string ResolvedPlace(FileSystem& fs, const std::string& path);
+
 // Whether `location` is at or below one of `roots`, by its text alone. Any of Azure's schemes will
 // do.
 bool IsInsideAny(std::span<const std::string> roots, const std::string& location);

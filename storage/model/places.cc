@@ -6,14 +6,11 @@
 #include "storage/base/text.h"
 
 namespace skep {
-namespace {
 
-bool Holds(const std::string& outer, const std::string& inner) {
+bool DirectoryHolds(std::string_view outer, std::string_view inner) {
   return !outer.empty() && inner.starts_with(outer) &&
          (inner.size() == outer.size() || outer.ends_with('/') || inner[outer.size()] == '/');
 }
-
-}  // namespace
 
 std::string CanonicalUri(const std::string& location) {
   const size_t end = location.starts_with('/') ? location.npos : location.find("://");
@@ -34,24 +31,25 @@ std::string CanonicalUri(const std::string& location) {
 
 bool PlacesOverlap(const std::string& one, const std::string& other) {
   const std::string a = CanonicalUri(one), b = CanonicalUri(other);
-  return Holds(a, b) || Holds(b, a);
+  return DirectoryHolds(a, b) || DirectoryHolds(b, a);
 }
 
 bool IsInRoot(const std::string& location, const std::string& root) {
   const std::string place = CanonicalUri(location);
-  return place.starts_with("abfss:") ? Holds(CanonicalUri(root), place) : Holds(root, location);
+  return place.starts_with("abfss:") ? DirectoryHolds(CanonicalUri(root), place)
+                                     : DirectoryHolds(root, location);
 }
 
 std::optional<std::string> SpelledAsInside(const std::string& directory,
                                            const std::string& location) {
   const std::string top = CanonicalUri(directory), place = CanonicalUri(location);
-  if (!Holds(top, place)) return std::nullopt;
+  if (!DirectoryHolds(top, place)) return std::nullopt;
   return directory + place.substr(top.size());
 }
 
 std::string WithSchemeOfRoot(std::span<const std::string> roots, const std::string& location) {
   for (const std::string& root : roots) {
-    if (Holds(root, location)) return location;
+    if (DirectoryHolds(root, location)) return location;
   }
   for (const std::string& root : roots) {
     const std::optional<std::string> spelled = SpelledAsInside(root, location);

@@ -5,8 +5,12 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 namespace skep {
+
+// Whether `inner` is `outer` or lies inside it, by its text. An empty `outer` holds nothing.
+bool DirectoryHolds(std::string_view outer, std::string_view inner);
 
 // The same text for each spelling of a place. It is for comparing, and not for opening.
 std::string CanonicalUri(const std::string& location);

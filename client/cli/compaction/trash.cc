@@ -10,6 +10,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output_directory.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -139,7 +140,6 @@ absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std:
     const std::string top = found.dir.substr(0, found.dir.size() - uri->path.size());
     destination = SpelledAsInside(top, real).value_or(destination);
   }
-  SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
   SKEP_RETURN_IF_ERROR(compact::CheckRestorable(run.io().fs, found.dir, found.batch, destination));
   SKEP_RETURN_IF_ERROR(Measure(run.io().fs, found));
   if (run.global().dry_run) return destination;
@@ -187,7 +187,18 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   std::string text;
   for (FoundBatch& one : found) {
     if (one.batch.Name() != options.batch) continue;
-    const auto destination = RestoreBatch(run, one, run.AbsolutePath(options.to));
+    const std::string to = run.AbsolutePath(options.to);
+    if (batches.empty()) {
+      SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, one.dir, to, one.batch));
+      SKEP_ASSIGN_OR_RETURN(const bool checked,
+                            to.empty() ? true : TryToCheckOutsideTables(run, to));
+      if (!checked) {
+        run.Warn(
+            "no server could say whether " + Printable(to) +
+            " is in a table's directory, where the files would damage it or go with its purge");
+      }
+    }
+    const auto destination = RestoreBatch(run, one, to);
     if (!destination.ok()) {
       run.io().err << text;  // the partitions that were restored before
       return destination.status();
@@ -203,8 +214,8 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   SKEP_RETURN_IF_ERROR(PrintReply(run, {{"batches", batches}, {"dryRun", dry_run}}, text));
   if (options.batch.ends_with("-dropped")) {
     run.Say(
-        "note: add a table with `skepctl register table`; if it has a .write-ids file, give its "
-        "text as --write-ids, or aborted rows may be read");
+        "note: create an external table again, or add a table with `skepctl register table`; if it "
+        "has a .write-ids file, give its text as --write-ids, or aborted rows may be read");
   } else if (options.to.empty()) {
     run.Say(
         "note: readers skip these files while the compaction's output is there; `skepctl repair` "

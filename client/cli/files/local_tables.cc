@@ -13,6 +13,7 @@
 #include "client/cli/files/suspect_files.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output_directory.h"
 #include "client/session/table_wire.h"
 #include "client/table/local/check_table.h"
 #include "client/table/local/compact_copy.h"
@@ -49,10 +50,7 @@ absl::StatusOr<client::LocalTable> OpenTableDirectory(Run& run, const TableDirec
 std::optional<std::pair<v1::Table, std::string>> FindRegistered(Run& run,
                                                                 const std::string& directory) {
   fs::FileSystem& file_system = run.io().fs;
-  const std::string endpoint = run.endpoint();
-  if (endpoint.starts_with("unix:") && !file_system.Stat(endpoint.substr(5)).ok()) {
-    return std::nullopt;
-  }
+  if (run.LacksLocalServer()) return std::nullopt;
   const auto answer = run.List(v1::ListTablesRequest());
   if (!answer.ok()) {
     run.Say("note: missing files cannot be detected without the server: " +
@@ -202,6 +200,10 @@ absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options) {
   copy.output = run.AbsolutePath(options.output);
   copy.naming = AsciiLower(options.naming) == "hive4" ? OutputNaming::kHive4 : OutputNaming::kHive3;
   copy.dry_run = run.global().dry_run;
+  // The copy itself refuses a place inside its source.
+  if (!fs::IsInside(fs::ResolvedPlace(run.io().fs, local.directory),
+                    fs::ResolvedPlace(run.io().fs, copy.output)))
+    SKEP_RETURN_IF_ERROR(TryToCheckOutsideTables(run, copy.output).status());
   Json reply = {
       {"output", Printable(copy.output)}, {"dryRun", copy.dry_run}, {"warnings", Json::array()}};
   copy.on_warning = [&](const std::string& message) {

@@ -40,8 +40,7 @@ absl::Status LocationTaken(const std::string& location,
 }  // namespace
 
 bool IsInside(std::string_view inner, std::string_view outer) {
-  if (outer.empty() || !inner.starts_with(outer)) return false;
-  return inner.size() == outer.size() || outer.ends_with('/') || inner[outer.size()] == '/';
+  return DirectoryHolds(outer, inner);
 }
 
 absl::StatusOr<std::string> CanonicalPartition(const TableRow& table, std::string_view partition) {

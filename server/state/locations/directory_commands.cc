@@ -14,8 +14,16 @@ namespace skep::state {
 
 bool Locations::AwaitsDroppedTable(const std::string& location) const {
   return std::ranges::any_of(impl_->registry.dropped(), [&](const auto& entry) {
-    return IsInside(CanonicalUri(location), CanonicalUri(entry.second.location));
+    return impl_->registry.Overlap(location, entry.second.location);
   });
+}
+
+std::vector<DroppedTableRow> Locations::AwaitingPurge() const {
+  std::vector<DroppedTableRow> rows;
+  for (const auto& [id, row] : impl_->registry.dropped()) {
+    if (row.purge && !row.rests_in_trash()) rows.push_back(row);
+  }
+  return rows;
 }
 
 int Locations::UsersOf(const std::string& directory) const {

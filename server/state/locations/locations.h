@@ -49,6 +49,8 @@ class Locations {
   // -- directories (directory_commands.cc)
   // Whether a dropped table still holds this directory.
   bool AwaitsDroppedTable(const std::string& location) const;
+  // The dropped tables whose directories have yet to go.
+  std::vector<DroppedTableRow> AwaitingPurge() const;
   // How many tables and partitions have a location at, around or inside `directory`; at most 3.
   int UsersOf(const std::string& directory) const;
   // The first write id of a table that is created there.

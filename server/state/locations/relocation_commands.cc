@@ -86,6 +86,11 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   const Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(command.name);
   if (table == nullptr) return NoSuchTable(command.name);
+  if (command.from != command.to &&
+      std::ranges::count(s.registry.PlacesOf(command.to), CanonicalUri(command.from)) > 0)
+    return InvalidField("to",
+                        "is the same place as " + command.from +
+                            ", where the table can stay; keep its root in warehouse.roots");
   if (s.registry.Overlap(command.from, command.to))
     return InvalidField("to", "overlaps " + command.from + "; choose another directory");
   if (const Ownership owner(*table); !owner.may_move()) return owner.Refuse(table->name, "move");

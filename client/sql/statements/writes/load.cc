@@ -1,7 +1,6 @@
 // LOAD DATA.
 
 #include <algorithm>
-#include <functional>
 
 #include <arrow/record_batch.h>
 
@@ -19,7 +18,6 @@
 #include "storage/fs/location.h"
 #include "storage/model/hive/hive_storage.h"
 #include "storage/model/hive/storage_properties.h"
-#include "storage/model/places.h"
 #include "storage/table/plain_files.h"
 
 namespace skep::sql {
@@ -202,7 +200,9 @@ absl::Status LoadData(Context& context) {
   const auto kind = overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
   SKEP_ASSIGN_OR_RETURN(const auto output, TableOutput::Open(context, table, kind, load.partition));
   SKEP_RETURN_IF_ERROR(LoadFiles(context, load, *files, *output));
-  const auto is_own = std::bind_front(PlacesOverlap, table.location);
+  const auto is_own = [&fs = context.environment.fs, &table](const std::string& file) {
+    return fs::IsInside(fs::ResolvedPlace(fs, table.location), fs::ResolvedPlace(fs, file));
+  };
   if (!local && std::ranges::none_of(*files, is_own))
     context.environment.warn(
         "the files were copied, where Hive moves them; remove them before loading " +

@@ -120,6 +120,8 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   SKEP_RETURN_IF_ERROR(table_.name.table.empty()
                            ? CheckMayReplace(context_, table_, {table_.location}).status()
                            : client::AwaitUnfinishedWrites(fs, context_.environment.clock, table_));
+  if (table_.name.table.empty())
+    SKEP_RETURN_IF_ERROR(client::CheckOutsideTables(context_.session(), fs, table_.location));
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(table_.location));
   SKEP_RETURN_IF_ERROR(FindExistingPartitions());
   const auto only = partition_ ? existing_.find(*partition_) : existing_.end();
@@ -193,9 +195,13 @@ absl::StatusOr<std::vector<Delivery>> TableOutput::PlanDeliveries(
   for (const std::string& partition : staged) {
     SKEP_ASSIGN_OR_RETURN(deliveries.emplace_back(), DeliveryOf(partition, added));
     directories.push_back(deliveries.back().directory);
+    const bool may_replace_others = kind_ == client::WriteKind::kOverwrite &&
+                                    existing_.contains(partition) &&
+                                    !existing_.at(partition).storage.location.empty();
     for (const auto& [name, other] : existing_) {
-      if (name == partition || other.storage.location.empty()) continue;
-      if (!fs::IsInside(directories.back(), other.storage.location)) continue;
+      if (name == partition || (other.storage.location.empty() && !may_replace_others)) continue;
+      const std::string place = PartitionDirectory(table_.location, other.name, other.storage);
+      if (!fs::IsInside(directories.back(), place)) continue;
       return MayNotWrite(table_,
                          Printable(directories.back() + " holds the files of " + other.name) +
                              "; move them, or add the partition with a LOCATION");
