@@ -295,6 +295,14 @@ absl::Status InstallExport(Session& session,
   return fs.SyncDirectory(parent);
 }
 
+absl::Status CheckExportPlace(Session& session,
+                              fs::FileSystem& fs,
+                              const TableInfo& table,
+                              const std::string& directory) {
+  SKEP_RETURN_IF_ERROR(CheckOutsideTable(fs, table, directory));
+  return CheckOutsideTables(session, fs, directory);
+}
+
 }  // namespace
 
 bool IsExport(const std::string& directory) {
@@ -333,8 +341,7 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
   SKEP_ASSIGN_OR_RETURN(const auto scan,
                         SnapshotScan::Open(txn->core(), file_system, name, {.where = where}));
   SKEP_RETURN_IF_ERROR(CheckPartitionsAreUniform(*txn->core(), name));
-  SKEP_RETURN_IF_ERROR(CheckOutsideTable(file_system, scan->table(), directory));
-  SKEP_RETURN_IF_ERROR(CheckOutsideTables(session, file_system, directory));
+  SKEP_RETURN_IF_ERROR(CheckExportPlace(session, file_system, scan->table(), directory));
   const std::string data_dir = fs::JoinPath(directory, kExportData);
   SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
   absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };

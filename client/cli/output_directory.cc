@@ -9,7 +9,7 @@ absl::StatusOr<bool> TryToCheckOutsideTables(Run& run, const std::string& direct
   if (run.LacksLocalServer()) return false;
   const absl::StatusOr<client::Session*> session = run.session();
   if (!session.ok()) return false;
-  const absl::Status status = client::CheckOutsideTables(**session, run.io().fs, directory);
+  absl::Status status = client::CheckOutsideTables(**session, run.io().fs, directory);
   if (ReasonOf(status) == ErrorReason::kLocationNotAllowed) return status;
   return status.ok();
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <future>
 #include <memory>
+#include <utility>
 
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
@@ -32,7 +33,7 @@ absl::Status ReadBlocks(const RandomAccessFile& file,
   };
   std::future<absl::Status> next;  // after what it uses, because its destructor waits
   for (int64_t done = 0; done < length; done += block_bytes) {
-    std::future<absl::Status> current = std::move(next);
+    std::future<absl::Status> current = std::exchange(next, {});
     if (is_remote && done + block_bytes < length) next = std::async(read, done + block_bytes);
     SKEP_RETURN_IF_ERROR(current.valid() ? current.get() : read(done));
     SKEP_RETURN_IF_ERROR(take({buffer_at(done), static_cast<size_t>(count_at(done))}));

@@ -250,6 +250,8 @@ class DatabaseRoles(SecureDaemonTest):
         self.assert_rows("own.t", [{"k": 1}, {"k": 2}], *as_gus)
         self.assert_rows("own.t", [{"k": 1}], "--as-of=1", *as_gus)
         self.ctl("compact", "own.t", "--type", "major", "--wait", *as_gus)
+        self.ctl("export", "own.t", self.home / "own", *as_gus)
+        self.fails("the directory of shared.t", "export", "own.t", self.home / "warehouse/shared.db/t/own", *as_gus)
         for command in (("read", "secret.t"), ("show", "table", "secret.t"), ("show", "tables"), ("show", "transactions"),
                         ("sql", "DELETE FROM shared.t"), ("sql", "INSERT INTO own.t SELECT * FROM secret.t"),
                         ("read", "secret.t", "--as-of=1"), ("sql", "ALTER TABLE shared.t EXECUTE ROLLBACK(0)"),

@@ -43,15 +43,18 @@ class Destinations(SqlTest):
     def test_nor_does_the_trash(self):
         self.fails("the trash, which expires", "export", self.b, self.directory.parent / ".skep-trash/batch/in")
 
-    def test_a_restore_without_the_server_warns(self):
+    def test_without_the_server_there_is_a_warning(self):
         done = self.try_ctl("-e", f"unix:{self.home}/none", "trash", "restore", self.directory.with_name("a"), *self.restore[3:],
                             self.home / "restored")
         self.assertEqual((done.returncode, "no server could say" in done.stderr), (0, True), done.stderr)
+        for place, warns in ((self.home / "copy", False), (self.link / "new/copy", True)):
+            done = self.try_ctl("-e", f"unix:{self.home}/none", "compact-dir", self.directory.with_name("a"), "--output", place)
+            self.assertEqual((done.returncode, "looks like a table" in done.stderr), (0, warns), done.stderr)
 
     def test_an_overwrite_spares_another_partition_in_its_directory(self):
         self.sql("CREATE EXTERNAL TABLE e (k INT) PARTITIONED BY (p INT) TBLPROPERTIES ('skep.partitions' = 'catalog'); "
                  "INSERT INTO e VALUES (1, 1); ALTER TABLE e ADD PARTITION (p = 2) LOCATION 'p=1'")
-        self.refused("holds the files of p=1", "INSERT OVERWRITE TABLE e PARTITION (p = 2) VALUES (2)")
+        self.refused("holds the files of p=1; give one of the two partitions another directory", "INSERT OVERWRITE TABLE e PARTITION (p = 2) VALUES (2)")
         self.sql("ALTER TABLE e PARTITION (p = 2) SET LOCATION 'other'; INSERT OVERWRITE TABLE e PARTITION (p = 2) VALUES (2)")
         self.assertEqual(self.sql("SELECT * FROM e ORDER BY 1"), [[1, 1], [2, 2]])
 

@@ -131,6 +131,17 @@ absl::Status CheckRestoreDestination(fs::FileSystem& fs,
                    {{"path", table_dir}, {"operation", "restore"}});
 }
 
+absl::Status CheckMayRestore(Run& run, const FoundBatch& found, const std::string& to) {
+  SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, found.dir, to, found.batch));
+  if (to.empty()) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const bool checked, TryToCheckOutsideTables(run, to));
+  if (!checked) {
+    run.Warn("no server could say whether " + Printable(to) +
+             " is in a table's directory, where the files would damage it or go with its purge");
+  }
+  return absl::OkStatus();
+}
+
 // Returns the destination.
 absl::StatusOr<std::string> RestoreBatch(Run& run, FoundBatch& found, const std::string& to) {
   std::string destination = to.empty() ? found.dir : PartitionDirectory(to, found.partition);
@@ -188,16 +199,7 @@ absl::StatusOr<int> RunCommand(Run& run, const TrashRestore& options) {
   for (FoundBatch& one : found) {
     if (one.batch.Name() != options.batch) continue;
     const std::string to = run.AbsolutePath(options.to);
-    if (batches.empty()) {
-      SKEP_RETURN_IF_ERROR(CheckRestoreDestination(run.io().fs, one.dir, to, one.batch));
-      SKEP_ASSIGN_OR_RETURN(const bool checked,
-                            to.empty() ? true : TryToCheckOutsideTables(run, to));
-      if (!checked) {
-        run.Warn(
-            "no server could say whether " + Printable(to) +
-            " is in a table's directory, where the files would damage it or go with its purge");
-      }
-    }
+    if (batches.empty()) SKEP_RETURN_IF_ERROR(CheckMayRestore(run, one, to));
     const auto destination = RestoreBatch(run, one, to);
     if (!destination.ok()) {
       run.io().err << text;  // the partitions that were restored before

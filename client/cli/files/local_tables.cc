@@ -18,6 +18,7 @@
 #include "client/table/local/check_table.h"
 #include "client/table/local/compact_copy.h"
 #include "proto/wire/compaction_wire.h"
+#include "storage/acid/names.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -66,6 +67,23 @@ std::optional<std::pair<v1::Table, std::string>> FindRegistered(Run& run,
     return std::pair(table, path.substr(std::min(path.size(), location.size() + 1)));
   }
   return std::nullopt;
+}
+
+absl::Status CheckCopyDestination(Run& run, const std::string& source, const std::string& output) {
+  fs::FileSystem& file_system = run.io().fs;
+  std::string place = fs::ResolvedPlace(file_system, output);
+  // The copy itself refuses a place inside its source.
+  if (fs::IsInside(fs::ResolvedPlace(file_system, source), place)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const bool checked, TryToCheckOutsideTables(run, output));
+  while (!checked && fs::ParentPath(place) != place && !acid::IsHiddenName(fs::BaseName(place))) {
+    place = fs::ParentPath(place);
+    const auto entries = file_system.List(place).value_or(std::vector<fs::DirEntry>());
+    if (std::ranges::none_of(entries, acid::IsAcidDirName, &fs::DirEntry::name)) continue;
+    run.Warn(Printable(place) +
+             " looks like a table, which cannot be read with the copy inside it");
+    break;
+  }
+  return absl::OkStatus();
 }
 
 // The files of an insert-only table do not say how to read them.
@@ -200,10 +218,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CompactDirectory& options) {
   copy.output = run.AbsolutePath(options.output);
   copy.naming = AsciiLower(options.naming) == "hive4" ? OutputNaming::kHive4 : OutputNaming::kHive3;
   copy.dry_run = run.global().dry_run;
-  // The copy itself refuses a place inside its source.
-  if (!fs::IsInside(fs::ResolvedPlace(run.io().fs, local.directory),
-                    fs::ResolvedPlace(run.io().fs, copy.output)))
-    SKEP_RETURN_IF_ERROR(TryToCheckOutsideTables(run, copy.output).status());
+  SKEP_RETURN_IF_ERROR(CheckCopyDestination(run, local.directory, copy.output));
   Json reply = {
       {"output", Printable(copy.output)}, {"dryRun", copy.dry_run}, {"warnings", Json::array()}};
   copy.on_warning = [&](const std::string& message) {

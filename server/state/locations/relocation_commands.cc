@@ -64,6 +64,15 @@ absl::Status CheckNoStoredPaths(const State::Impl& s, const TableRow& table, std
   return absl::OkStatus();
 }
 
+absl::Status OverlapError(const Registry& registry, const RelocateTable& command) {
+  if (command.from == command.to ||
+      std::ranges::count(registry.PlacesOf(command.to), CanonicalUri(command.from)) == 0)
+    return InvalidField("to", "overlaps " + command.from + "; choose another directory");
+  return InvalidField("to",
+                      "is the same place as " + command.from +
+                          ", where the table can stay; keep its root in warehouse.roots");
+}
+
 // Whatever adds a file to the table, or lets the store forget one, changes this.
 int64_t PlanVersion(const State::Impl& s, const RelocationPlan& plan) {
   const TableRow& table = plan.table;
@@ -86,13 +95,7 @@ absl::StatusOr<RelocationPlan> Locations::PlanRelocation(const RelocateTable& co
   const Impl& s = *impl_;
   const TableRow* const table = s.registry.Find(command.name);
   if (table == nullptr) return NoSuchTable(command.name);
-  if (command.from != command.to &&
-      std::ranges::count(s.registry.PlacesOf(command.to), CanonicalUri(command.from)) > 0)
-    return InvalidField("to",
-                        "is the same place as " + command.from +
-                            ", where the table can stay; keep its root in warehouse.roots");
-  if (s.registry.Overlap(command.from, command.to))
-    return InvalidField("to", "overlaps " + command.from + "; choose another directory");
+  if (s.registry.Overlap(command.from, command.to)) return OverlapError(s.registry, command);
   if (const Ownership owner(*table); !owner.may_move()) return owner.Refuse(table->name, "move");
   absl::Status suspension = s.CheckNotSuspended(table->id);
   // The check of early write ids needs the times of the files, which a copy loses.

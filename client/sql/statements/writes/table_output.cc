@@ -69,6 +69,12 @@ absl::Status TellServer(const Context& context,
   return absl::OkStatus();
 }
 
+// Of INSERT OVERWRITE DIRECTORY.
+absl::Status CheckOutputDirectory(const Context& context, const client::TableInfo& table) {
+  SKEP_RETURN_IF_ERROR(CheckMayReplace(context, table, {table.location}).status());
+  return client::CheckOutsideTables(context.session(), context.environment.fs, table.location);
+}
+
 }  // namespace
 
 TableOutput::TableOutput(Context& context,
@@ -118,10 +124,8 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   if (HasOwnLayout(fs, table_))
     return MayNotWrite(table_, "Iceberg, Delta, Hudi or Spark lays out its files; use that engine");
   SKEP_RETURN_IF_ERROR(table_.name.table.empty()
-                           ? CheckMayReplace(context_, table_, {table_.location}).status()
+                           ? CheckOutputDirectory(context_, table_)
                            : client::AwaitUnfinishedWrites(fs, context_.environment.clock, table_));
-  if (table_.name.table.empty())
-    SKEP_RETURN_IF_ERROR(client::CheckOutsideTables(context_.session(), fs, table_.location));
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(table_.location));
   SKEP_RETURN_IF_ERROR(FindExistingPartitions());
   const auto only = partition_ ? existing_.find(*partition_) : existing_.end();
@@ -202,9 +206,12 @@ absl::StatusOr<std::vector<Delivery>> TableOutput::PlanDeliveries(
       if (name == partition || (other.storage.location.empty() && !may_replace_others)) continue;
       const std::string place = PartitionDirectory(table_.location, other.name, other.storage);
       if (!fs::IsInside(directories.back(), place)) continue;
-      return MayNotWrite(table_,
-                         Printable(directories.back() + " holds the files of " + other.name) +
-                             "; move them, or add the partition with a LOCATION");
+      return MayNotWrite(
+          table_,
+          Printable(directories.back() + " holds the files of " + other.name) +
+              (existing_.contains(partition)
+                   ? "; give one of the two partitions another directory with SET LOCATION"
+                   : "; move them, or add the partition with a LOCATION"));
     }
   }
   SKEP_RETURN_IF_ERROR(
