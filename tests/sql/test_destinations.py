@@ -47,7 +47,7 @@ class Destinations(SqlTest):
         done = self.try_ctl("-e", f"unix:{self.home}/none", "trash", "restore", self.directory.with_name("a"), *self.restore[3:],
                             self.home / "restored")
         self.assertEqual((done.returncode, "no server could say" in done.stderr), (0, True), done.stderr)
-        for place, warns in ((self.home / "copy", False), (self.link / "new/copy", True)):
+        for place, warns in ((self.home / "copy", False), (self.link / "copy", True)):
             done = self.try_ctl("-e", f"unix:{self.home}/none", "compact-dir", self.directory.with_name("a"), "--output", place)
             self.assertEqual((done.returncode, "looks like a table" in done.stderr), (0, warns), done.stderr)
 
