@@ -56,7 +56,7 @@ class AzureCases(TableCases):
             ALTER TABLE {other} ADD PARTITION (p = 1) LOCATION '{shared}/p=1'; ALTER TABLE {other} DROP PARTITION (p = 1)""")
         self.assertEqual(self.keys(plain), [7])
         self.fails("the same place", "move", "warehouse", root, alias_of(root), "--yes")
-        self.fails("overlaps", "move", "table", table, alias, "--yes")
+        self.fails("is the same place", "move", "table", table, alias, "--yes")
         self.assertNotIn("outside warehouse.roots", self.try_ctl("doctor").stdout)
         self.compact(table, "major")
         self.assertEqual(self.keys(table), [1, 2])
