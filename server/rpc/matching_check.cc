@@ -147,9 +147,8 @@ absl::Status CheckDelimitersFit(fs::FileSystem& fs,
       return table::CannotAlter(
           row.name,
           fmt::format("its files rely on its delimiters and row format: in {}, {}. Copy the rows "
-                      "to a table with "
-                      "the new ones. Only if the table shows wrong values now, set '{}' = 'true' "
-                      "in the same statement",
+                      "to a table with the new ones. Only if the table shows wrong values now, set "
+                      "'{}' = 'true' in the same statement",
                       Printable(piece.file.path),
                       harm,
                       kForceMatchingProperty));

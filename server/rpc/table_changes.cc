@@ -225,10 +225,8 @@ void ReserveForCreation(const Creation& change) {
         change->reserved = state.catalog().Reserve(
             {command.name, command.location, command.request, "", command.external}, now, unit);
         if (change->reserved.ok()) return;
-        if (ReasonOf(change->reserved) == ErrorReason::kLocationNotAllowed) {
-          change->info = MarkIfAwaitsPurge(change->dependencies, change->reserved, state, now);
-          if (change->info.status() != change->reserved) return;
-        }
+        change->info = MarkIfAwaitsPurge(change->dependencies, change->reserved, state, now);
+        if (MetadataOf(change->info.status()).contains("awaits")) return;
         // A name that is taken: this is a repeat whose answer is on record or on its way, or it is
         // refused. Nothing is created.
         change->info = ReasonOf(change->reserved) == ErrorReason::kStoreBusy
