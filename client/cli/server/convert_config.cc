@@ -193,6 +193,41 @@ std::string_view WithoutPrefix(std::string_view name) {
   return name;
 }
 
+// What protects Hive's metastore must protect Skep too. Where Hive's files cannot serve, skepd does
+// not start until those that are named here exist.
+void ConvertSecurity(Run& run,
+                     const std::map<std::string, std::string>& properties,
+                     std::map<std::string_view, std::string>& settings) {
+  std::map<std::string, std::string> values;
+  for (const auto& [name, written] : properties)
+    values[AsciiLower(WithoutPrefix(name))] = ExpandVariables(written, properties);
+  const auto is_on = [&](const char* name) {
+    return !values[name].empty() && !AsciiEqualsIgnoreCase(values[name], "false");
+  };
+  const std::string login = AsciiLower(values["authentication"]);
+  const bool has_passwords =
+      !login.empty() && login != "kerberos" && login != "nosasl" && login != "none";
+  if (is_on("sasl.enabled") || login == "kerberos") {
+    const std::string& keytab = values["kerberos.keytab.file"];
+    const bool is_known = keytab.starts_with('/') && keytab.find("${") == keytab.npos;
+    settings["thrift.keytab"] = Json(is_known ? keytab : "/etc/skep/hive.keytab").dump();
+    if (!is_known) run.Warn("Hive needs Kerberos; copy its keytab to /etc/skep/hive.keytab");
+  }
+  if (is_on("use.ssl")) {
+    settings["tls.cert_file"] = R"("/etc/skep/server.crt")";
+    settings["tls.key_file"] = R"("/etc/skep/server.key")";
+    run.Warn(
+        "Hive uses SSL; export the certificate and the key from its key store in PEM, as "
+        "/etc/skep/server.crt and /etc/skep/server.key");
+  }
+  if (has_passwords) {
+    settings["auth.enabled"] = "true";
+    run.Warn(fmt::format(
+        "Skep has no {} login; set thrift.keytab or tls.client_ca_file, and grant roles",
+        Printable(values["authentication"])));
+  }
+}
+
 // By Skep's key. As in Hive, a name that starts with "metastore." wins; it sorts last.
 std::map<std::string_view, std::string> ConvertProperties(
     Run& run, const std::map<std::string, std::string>& properties) {
@@ -227,6 +262,7 @@ std::map<std::string_view, std::string> ConvertProperties(
     if (!value.empty()) value += ", ";
     value += converted[hive];
   }
+  ConvertSecurity(run, properties, settings);
   return settings;
 }
 

@@ -153,6 +153,21 @@ class CommandTest(SqlTest):
         subprocess.run([SKEPD, "--check-config", "--config", self.file(done.stdout), "--store.path",
                         self.home / "other.db", "--server.listen", f"unix:{self.home}/other"], check=True)
 
+    def test_conversion_keeps_what_protects_the_metastore(self):
+        def convert(**properties):
+            return self.ctl("convert-config", self.file(hive_site(**properties)))
+
+        self.assertEqual(tomllib.loads(convert(hive_metastore_sasl_enabled="false", hive_metastore_use_SSL="FALSE")), {})
+        self.assertEqual(tomllib.loads(convert(metastore_sasl_enabled="true", hive_metastore_kerberos_keytab_file="/etc/hive.keytab")),
+                         {"thrift": {"keytab": "/etc/hive.keytab"}})
+        self.assertIn("keytab", convert(metastore_authentication="KERBEROS"))
+        for properties, missing in (({"hive_metastore_use_SSL": "true"}, "/etc/skep/server."),
+                                    ({"metastore_authentication": "LDAP"}, "thrift.keytab")):
+            done = subprocess.run([SKEPD, "--check-config", "--config", self.file(convert(**properties)), "--thrift.listen", "0",
+                                   "--store.path", self.home / "other.db"], capture_output=True, text=True, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(missing, done.stderr)
+
     def test_conversion_expands_variables(self):
         site = hive_site(base="/data/${env.SKEP_UNSET:-lake}", which="base", hive_metastore_warehouse_dir="${${which}}/w",
                          hive_metastore_warehouse_external_dir="/x/${env:SKEP_ENDPOINT}", n=7,
