@@ -33,7 +33,8 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
   set(instrumented -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
   set(log_sources
     log_record_fuzz.cc log_segment_fuzz.cc ${CMAKE_SOURCE_DIR}/storage/meta/log/field_io.cc
-    ${CMAKE_SOURCE_DIR}/storage/meta/log/record.cc ${CMAKE_SOURCE_DIR}/storage/meta/log/segment.cc)
+    ${CMAKE_SOURCE_DIR}/storage/meta/log/record.cc ${CMAKE_SOURCE_DIR}/storage/meta/log/segment.cc
+    ${CMAKE_SOURCE_DIR}/storage/model/stored_state.cc)  # Abseil's B-tree has another layout under ASan
   foreach(entry LogRecord LogSegment)
     string(REGEX REPLACE "([a-z])([A-Z])" "\\1_\\2" name ${entry})
     string(TOLOWER ${name} name)
