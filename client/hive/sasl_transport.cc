@@ -1,5 +1,7 @@
 #include "client/hive/sasl_transport.h"
 
+#include <algorithm>
+
 #include <arpa/inet.h>
 
 namespace skep::hive {
@@ -56,8 +58,13 @@ std::string SaslTransport::ReadFrame(uint32_t limit) {
   size = ntohl(size);
   if (limit == 0) checkReadBytesAvailable(size);
   if (limit > 0 && size > limit) throw TTransportException("the request is too large");
-  std::string payload(size, '\0');
-  inner_->readAll(reinterpret_cast<uint8_t*>(payload.data()), size);
+  // It grows with the bytes that arrive, whatever size was announced.
+  constexpr size_t kStep = 64 << 10;
+  std::string payload;
+  for (size_t done = 0; done < size; done = payload.size()) {
+    payload.resize(std::min<size_t>(size, done + kStep));
+    inner_->readAll(reinterpret_cast<uint8_t*>(payload.data()) + done, payload.size() - done);
+  }
   return payload;
 }
 

@@ -5,7 +5,7 @@ import re
 import shutil
 from pathlib import Path
 
-HEADER_ONLY = {"cli11", "cpp-httplib", "libboost-headers", "nlohmann_json", "tomlplusplus"}
+HEADER_ONLY = {"cli11", "libboost-headers", "nlohmann_json", "tomlplusplus"}
 
 
 def copy_licenses(prefix: Path, files: set[Path], target: Path) -> None:

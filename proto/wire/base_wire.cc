@@ -35,7 +35,7 @@ absl::Status TooLarge(int64_t bytes, int64_t max_bytes) {
   return BadField(
       "request",
       fmt::format(
-          "a message of {} bytes exceeds the limit of {} (server.max_message); send it in parts",
+          "a message of {} bytes or more exceeds the limit of {} (server.max_message); send it in parts",
           bytes,
           max_bytes));
 }

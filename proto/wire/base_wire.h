@@ -21,6 +21,8 @@ namespace skep::wire {
 
 // Metadata by which calls and streams name the client process that they come from.
 inline constexpr char kClientIdKey[] = "skep-client-id";
+// The Unix user that a client says it is, for the audit log of a server without authentication.
+inline constexpr char kUserKey[] = "skep-user-bin";
 
 // What one request may carry; more is kInvalidRequest that names the limit.
 inline constexpr int64_t kMaxUserBytes = 128;

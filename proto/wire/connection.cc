@@ -1,11 +1,14 @@
 #include "proto/wire/connection.h"
 
+#include <unistd.h>
+
 #include <utility>
 
 #include <absl/synchronization/notification.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include "proto/wire/base_wire.h"
 #include "proto/wire/channel.h"
 #include "proto/wire/release.h"
 #include "proto/wire/status_wire.h"
@@ -13,6 +16,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/thread_executor.h"
+#include "storage/base/user_name.h"
 #include "storage/model/errors.h"
 
 #include "proto/skep/v1/admin_service.pb.h"
@@ -203,6 +207,10 @@ Connection::Call::Call(Connection& connection, grpc::ClientContext& context, int
   const absl::MutexLock lock(&connection_.mutex_);
   channel_ = connection_.channels_[channel];
   address_ = connection_.current_;
+  if (!connection_.addresses_[address_].endpoint.starts_with("unix:")) {
+    static const auto* const user = new std::string(UserName(::geteuid()));
+    context.AddMetadata(kUserKey, *user);
+  }
   if (connection_.addresses_.size() > 1) connection_.calls_.insert(this);
 }
 

@@ -27,25 +27,13 @@ using google::protobuf::Message;
 
 constexpr int64_t kMaxRefusalsPerSecond = 100;
 constexpr size_t kMaxTargetBytes = 2000;
-constexpr std::string_view kTargetFields[] = {"alterations",
-                                              "compaction_id",
-                                              "dropped_partitions",
-                                              "first_txn_id",
-                                              "force",
-                                              "location",
-                                              "lock_id",
-                                              "lock_ids",
-                                              "min_age",
-                                              "name",
-                                              "new_name",
-                                              "partition",
-                                              "purge",
-                                              "seconds",
-                                              "successor",
-                                              "table",
-                                              "txn_id",
-                                              "txn_ids",
-                                              "user"};
+constexpr std::string_view kTargetFields[] = {
+    "alterations",  "compaction_id", "drop",     "dropped_partitions",
+    "first_txn_id", "force",         "location", "lock_id",
+    "lock_ids",     "min_age",       "name",     "new_name",
+    "partition",    "partitions",    "purge",    "seconds",
+    "successor",    "table",         "txn_id",   "txn_ids",
+    "user"};
 
 // `index` is -1 for a field that is not repeated.
 std::string FieldText(const Message& message, const FieldDescriptor* field, int index) {
@@ -133,7 +121,8 @@ void AuditLog::Record(const AuditEvent& event, const absl::Status& outcome, Time
       {"outcome", result},
       {"message", message},
       {"proxy", event.proxy},
-      {"refusals_omitted", std::exchange(suppressed_, 0)}};
+      {"refusals_omitted", std::exchange(suppressed_, 0)},
+      {"changes", event.changes}};
   if (!file_.is_open()) return Log(LogLevel::kInfo, "audit", fields);
   nlohmann::ordered_json object = {{"time", FormatRfc3339(now)}};
   for (const LogField& field : fields)

@@ -20,6 +20,7 @@ struct AuditEvent {
   std::string peer;
   std::string target;
   std::string proxy = {};  // who got the delegation token for `user`
+  std::string changes = {};
 };
 
 // The names and ids in a request: "name=sales.orders txn_id=7".

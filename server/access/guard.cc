@@ -1,5 +1,9 @@
 #include "server/access/guard.h"
 
+#include <memory>
+#include <tuple>
+
+#include "server/access/definition_changes.h"
 #include "server/access/named_databases.h"
 #include "server/state/catalog/catalog.h"
 #include "storage/base/check.h"
@@ -18,19 +22,24 @@ const MethodRule& RuleOf(const std::string& path) {
 
 std::string MethodName(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-AuditEvent EventOf(const std::string& path, const Identity& caller, const loop::Peer& peer) {
-  return {.action = MethodName(path),
-          .user = std::string(caller.user),
-          .role = caller.roles.ToString(),
-          .authentication = std::string(caller.method),
-          .peer = peer.address,
-          .proxy = peer.token_issued_to.value_or("")};
+// The best name that is known of a peer without a role, and where it comes from.
+std::pair<std::string, std::string> NameOf(const loop::Peer& peer) {
+  if (peer.token_issued_to) return {peer.kerberos_name, "delegation"};
+  if (!peer.kerberos_name.empty()) return {peer.kerberos_name, "kerberos"};
+  if (!peer.certificate_name.empty()) return {peer.certificate_name, "certificate"};
+  if (peer.unix_user) return {peer.unix_user->name, "peer"};
+  return {peer.claimed_user, peer.claimed_user.empty() ? "none" : "claimed"};
 }
 
-Identity Anonymous() {
-  Identity identity{.method = "none"};
-  identity.roles.Add(Role::kOperator);
-  return identity;
+AuditEvent EventOf(const std::string& path, const Identity& caller, const loop::Peer& peer) {
+  AuditEvent event{.action = MethodName(path),
+                   .user = std::string(caller.user),
+                   .role = caller.roles.ToString(),
+                   .authentication = std::string(caller.method),
+                   .peer = peer.address,
+                   .proxy = peer.token_issued_to.value_or("")};
+  if (event.user.empty()) std::tie(event.user, event.authentication) = NameOf(peer);
+  return event;
 }
 
 }  // namespace
@@ -39,6 +48,7 @@ struct Guard::Request {
   loop::CallContext& context;
   const MethodRule& rule;
   const std::string& path;
+  std::shared_ptr<DefinitionChanges> changes = nullptr;  // of a call that is audited
 };
 
 absl::Status Guard::Authorize(const loop::Peer& peer,
@@ -47,8 +57,8 @@ absl::Status Guard::Authorize(const loop::Peer& peer,
                               Timestamp now,
                               absl::FunctionRef<std::set<std::string>()> named,
                               Identity* caller) const {
-  if (!policy_ || !rule.role) return absl::OkStatus();
-  SKEP_ASSIGN_OR_RETURN(*caller, policy_->Authenticate(peer, now));
+  if (!rule.role) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(*caller, policy_.Authenticate(peer, now));
   if (caller->roles.Has(*rule.role)) return absl::OkStatus();
   const std::string action = "call " + MethodName(path);
   const std::set<std::string> databases =
@@ -62,19 +72,21 @@ absl::Status Guard::Authorize(const loop::Peer& peer,
   return Denied(*caller, *rule.role, action);
 }
 
-absl::Status Guard::CheckRequest(const Request& request, google::protobuf::Message& message) {
-  const auto& [context, rule, path] = request;
-  Identity caller = policy_ ? Identity() : Anonymous();
-  absl::Status status;
+absl::Status Guard::CheckRequest(Request& request, google::protobuf::Message& message) {
+  auto& [context, rule, path, changes] = request;
+  Identity caller;
   const auto named = [&] { return NamedDatabases(message, request.context.state); };
-  if (policy_)
-    status = Authorize(context.call.peer(), rule, path, context.now.wall, named, &caller);
+  absl::Status status =
+      Authorize(context.call.peer(), rule, path, context.now.wall, named, &caller);
   RequestCheck check(caller, context.state);
   if (status.ok() && rule.check != nullptr) status = rule.check(check, message);
   if (status.ok() && !rule.audited && !check.audited()) return status;
   AuditEvent event = EventOf(path, caller, context.call.peer());
   event.target = AuditTarget(message);
-  context.call.Observe([this, event = std::move(event)](const absl::Status& outcome) {
+  if (status.ok()) changes = std::make_shared<DefinitionChanges>(message, context.state);
+  context.call.Observe([this, &core = context.core, changes = changes, event = std::move(event)](
+                           const absl::Status& outcome) mutable {
+    if (changes && outcome.ok()) event.changes = changes->Describe(core.state());
     audit_.Record(event, outcome, clock_.Now());
   });
   return status;
@@ -83,12 +95,15 @@ absl::Status Guard::CheckRequest(const Request& request, google::protobuf::Messa
 void Guard::Protect(loop::Method& method) {
   method.run = [this, &rule = RuleOf(method.path), path = method.path, run = std::move(method.run)](
                    loop::CallContext& context) mutable {
-    const Request request{context, rule, path};
+    Request request{context, rule, path};
     context.check_request = [this, &request](google::protobuf::Message& message) {
       return CheckRequest(request, message);
     };
     const loop::Verdict verdict = run(context);
     context.check_request = nullptr;
+    // By the time of the reply, later calls of the same write batch have changed the state too.
+    if (request.changes && verdict.release != loop::Release::kLater)
+      request.changes->Describe(context.state);
     return verdict;
   };
 }
@@ -111,7 +126,7 @@ absl::Status Guard::CheckRole(const loop::Peer& peer,
   const Timestamp now = clock_.Now();
   std::set<std::string> databases;
   if (!name.database.empty()) databases.insert(name.database);
-  Identity caller = policy_ ? Identity() : Anonymous();
+  Identity caller;
   absl::Status status = Authorize(peer, rule, path, now, [&] { return databases; }, &caller);
   if (status.ok() && !rule.audited) return status;
   AuditEvent event = EventOf(path, caller, peer);
@@ -123,11 +138,10 @@ absl::Status Guard::CheckRole(const loop::Peer& peer,
 loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
                            const loop::Peer& peer,
                            const state::State& state) const {
-  if (!policy_) return {};
-  const Identity caller = policy_->Authenticate(peer, clock_.Now()).value_or(Identity());
+  const Identity caller = policy_.Authenticate(peer, clock_.Now()).value_or(Identity());
   // Whoever set the property that a duty follows may have a role on that database only.
   const std::optional<std::string>& duty = peer.duty_in_database;
-  if (duty ? !policy_->has_database_grants() : caller.roles.Has(Role::kWriter)) return {};
+  if (duty ? !policy_.has_database_grants() : caller.roles.Has(Role::kWriter)) return {};
   std::map<std::string, bool> directories;
   const auto add = [&](const std::string& database, const std::string& location) {
     const bool writable = duty ? database == *duty : caller.Has(Role::kWriter, database);
@@ -144,13 +158,22 @@ loop::Reach Guard::ReachOf(const std::vector<std::string>& roots,
   return {std::string(caller.user), std::move(directories)};
 }
 
+absl::Status Guard::Authenticate(const loop::Peer& peer) const {
+  const absl::ReaderMutexLock lock(&policy_mutex_);
+  return policy_.Authenticate(peer, clock_.Now()).status();
+}
+
+void Guard::SetPolicy(Policy policy) {
+  const absl::MutexLock lock(&policy_mutex_);
+  policy_ = std::move(policy);
+}
+
 void Guard::AuditCall(const loop::Peer& peer,
                       const std::string& action,
                       const std::string& target,
                       const absl::Status& outcome) {
   const Timestamp now = clock_.Now();
-  const Identity caller =
-      policy_ ? policy_->Authenticate(peer, now).value_or(Identity()) : Anonymous();
+  const Identity caller = policy_.Authenticate(peer, now).value_or(Identity());
   AuditEvent event = EventOf(action, caller, peer);
   event.target = target;
   audit_.Record(event, outcome, now);

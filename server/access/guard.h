@@ -1,6 +1,5 @@
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -9,6 +8,7 @@
 
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
+#include <absl/synchronization/mutex.h>
 
 #include "server/access/audit_log.h"
 #include "server/access/method_rules.h"
@@ -22,8 +22,7 @@ namespace skep::access {
 // runs; must outlive the methods it protects.
 class Guard {
  public:
-  // Without a policy, everyone is an operator without a name.
-  Guard(std::optional<Policy> policy, AuditLog audit, const Clock& clock)
+  Guard(Policy policy, AuditLog audit, const Clock& clock)
       : policy_(std::move(policy)), audit_(std::move(audit)), clock_(clock) {}
 
   // Puts the checks in front of the method's handler.
@@ -39,7 +38,10 @@ class Guard {
                       const loop::Peer& peer,
                       const state::State& state) const;
 
-  void SetPolicy(std::optional<Policy> policy) { policy_ = std::move(policy); }
+  // Whether the peer is anyone whom the policy knows or trusts. Unlike the rest, it is thread-safe.
+  absl::Status Authenticate(const loop::Peer& peer) const;
+
+  void SetPolicy(Policy policy);
   void SetAuditLog(AuditLog audit) { audit_.Redirect(std::move(audit)); }
   // Records a call that was not checked here.
   void AuditCall(const loop::Peer& peer,
@@ -60,9 +62,10 @@ class Guard {
                          Timestamp now,
                          absl::FunctionRef<std::set<std::string>()> named,
                          Identity* caller) const;
-  absl::Status CheckRequest(const Request& request, google::protobuf::Message& message);
+  absl::Status CheckRequest(Request& request, google::protobuf::Message& message);
 
-  std::optional<Policy> policy_;
+  mutable absl::Mutex policy_mutex_;  // the loop's thread reads without it
+  Policy policy_;
   AuditLog audit_;
   const Clock& clock_;
 };

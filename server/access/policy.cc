@@ -1,12 +1,11 @@
 #include "server/access/policy.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "proto/wire/base_wire.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/names.h"
@@ -113,11 +112,49 @@ absl::StatusOr<Identity> Policy::AuthenticateToken(const wire::TokenDigest& dige
   return identity;
 }
 
+bool Policy::IsTrusted(const loop::Peer& peer) const {
+  if (!clients_) return false;
+  return peer.address == loop::kUnixAddress || !peer.kerberos_name.empty() ||
+         !peer.certificate_name.empty() || (peer.unix_user && peer.unix_user->is_owner) ||
+         clients_->Includes(peer);
+}
+
+std::string Policy::WhyNotTrusted(const loop::Peer& peer, std::string_view setting) const {
+  const std::string& name = peer.unix_user ? peer.unix_user->name : peer.host;
+  const std::string group = clients_ && peer.unix_user ? clients_->socket_group() : "";
+  std::string who = (peer.unix_user ? "user " : "host ") + name;
+  if (name == loop::kLoopback) who = "a local user who cannot be identified, as with TLS,";
+  return fmt::format(R"({} is not admitted; add "{}" to {} and reload skepd{})",
+                     who,
+                     name,
+                     setting,
+                     group.empty() ? "" : ", or add the user to the group " + group);
+}
+
+absl::Status Policy::CheckMayView(const loop::Peer& peer, Timestamp now) const {
+  if (IsTrusted(peer) || viewers_.Includes(peer)) return absl::OkStatus();
+  const std::string why = WhyNotTrusted(peer, "monitor.trusted");
+  // The pages have no TLS, so other hosts are not asked for a token.
+  if (clients_ || peer.host != loop::kLoopback)
+    return MakeError(ErrorReason::kPermissionDenied, why);
+  if (!peer.token_digest) return Unauthenticated(why + ", or send a token with the reader role");
+  SKEP_ASSIGN_OR_RETURN(const Identity caller, AuthenticateToken(*peer.token_digest, now));
+  if (caller.roles.Has(Role::kReader)) return absl::OkStatus();
+  return Unauthenticated(
+      fmt::format("the token of {} lacks the reader role on the whole server", caller.user));
+}
+
 absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp now) const {
   if (peer.duty_in_database) {
     Identity daemon{loop::kDaemonUser, "daemon"};
     daemon.roles.Add(Role::kOperator);
     return daemon;
+  }
+  if (clients_) {
+    if (!IsTrusted(peer)) return Unauthenticated(WhyNotTrusted(peer, "auth.trusted"));
+    Identity anyone{.method = "none"};
+    anyone.roles.Add(Role::kOperator);
+    return anyone;
   }
   if (peer.token_digest) return AuthenticateToken(*peer.token_digest, now);
   const bool kerberos = !peer.kerberos_name.empty();
@@ -131,7 +168,8 @@ absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp 
     if (peer.token_issued_to) return IdentityOf(name, "delegation");
     return IdentityOf(name, kerberos ? "kerberos" : "certificate");
   }
-  if (peer.unix_user == nullptr) {
+  // The user behind a port may be a proxy, and so does not count.
+  if (peer.unix_user == nullptr || peer.address != loop::kUnixAddress) {
     return Unauthenticated(
         "no credentials were presented; set SKEP_TOKEN_FILE, use a client certificate, or connect "
         "to the Unix socket");
@@ -142,13 +180,11 @@ absl::StatusOr<Identity> Policy::Authenticate(const loop::Peer& peer, Timestamp 
     identity.roles.Add(Role::kReader);
     return identity;
   }
-  for (const std::string& group : user.groups) {
+  for (const auto& [gid, group] : user.groups) {
     if (const auto found = groups_.find(group); found != groups_.end())
       AddGrants(found->second, identity);
   }
-  // These two can change the store anyway.
-  static const uid_t own_uid = ::geteuid();
-  if (user.uid == 0 || user.uid == own_uid) identity.roles.Add(Role::kOperator);
+  if (user.is_owner) identity.roles.Add(Role::kOperator);
   return identity;
 }
 

@@ -4,12 +4,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/inlined_vector.h>
 #include <absl/status/statusor.h>
 
 #include "proto/wire/token.h"
+#include "server/access/trust.h"
 #include "server/loop/peer.h"
 #include "storage/base/clock.h"
 
@@ -49,7 +51,7 @@ struct Grants {
 
 // A verified caller. The views and pointers point into the policy and the peer.
 struct Identity {
-  std::string_view user;
+  std::string_view user;  // empty with authentication off
   // "token", "certificate", "kerberos", "delegation", "peer", "daemon", "read-only" or "none"
   std::string_view method;
   Roles roles;                                        // on the whole server
@@ -69,6 +71,11 @@ class Policy {
     std::optional<Timestamp> expiry;
   };
 
+  // With `clients`, authentication is off: those peers are operators, and so are all who pass the
+  // Unix socket or a handshake. `viewers` may see the status page and the metrics in either case.
+  Policy(std::optional<Trust> clients, Trust viewers)
+      : clients_(std::move(clients)), viewers_(std::move(viewers)) {}
+
   // `member` is a user's name, "@" and a Unix group, or "*". Without a database the grant is for
   // the whole server, and does not apply to tokens.
   void Grant(const std::string& member, Role role, const std::string& database = "");
@@ -83,11 +90,18 @@ class Policy {
   // A token counts before Kerberos, and that before a certificate or the Unix user. Errors:
   // kUnauthenticated.
   absl::StatusOr<Identity> Authenticate(const loop::Peer& peer, Timestamp now) const;
+  // For the status page and the metrics. Errors: kUnauthenticated if the peer should send a token;
+  // kPermissionDenied.
+  absl::Status CheckMayView(const loop::Peer& peer, Timestamp now) const;
 
  private:
+  bool IsTrusted(const loop::Peer& peer) const;
+  std::string WhyNotTrusted(const loop::Peer& peer, std::string_view setting) const;
   absl::StatusOr<Identity> AuthenticateToken(const wire::TokenDigest& digest, Timestamp now) const;
   Identity IdentityOf(const std::string& user, std::string_view method) const;
 
+  std::optional<Trust> clients_;
+  Trust viewers_;
   bool has_database_grants_ = false;
   bool is_read_only_ = false;
   Grants everyone_;

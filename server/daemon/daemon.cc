@@ -72,7 +72,7 @@ Daemon::StartResult Daemon::Start() {
 }
 
 ExitCode Daemon::OpenGuard(absl::Status* status) {
-  absl::StatusOr<std::optional<access::Policy>> policy = LoadSecurity(settings_);
+  absl::StatusOr<access::Policy> policy = LoadSecurity(settings_);
   *status = policy.status();
   if (!policy.ok()) return kExitConfig;
   absl::StatusOr<access::AuditLog> audit = access::AuditLog::Open(settings_.audit.target);
@@ -176,7 +176,6 @@ void Daemon::KeepPublishingSuspendedTables(Executor& executor) {
 }
 
 ExitCode Daemon::Serve(absl::Status* status) {
-  WarnOfOpenEndpoints(settings_);
   *status = PrepareUnixSockets(settings_.server.listen);
   if (!status->ok()) {
     return ReasonOf(*status) == ErrorReason::kStorageUnwritable ? ExitCodeOfStore(*status)
@@ -243,6 +242,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
       std::make_unique<thrift::Backend>(Wrapped(rpc::MakeServices(*dependencies_)),
                                         server_->core(),
                                         *checker_,
+                                        std::bind_front(&access::Guard::Authenticate, guard_.get()),
                                         std::bind_front(&access::Guard::CheckRole, guard_.get()),
                                         std::bind_front(&access::Guard::AuditCall, guard_.get()));
   *status = server_->Start(Wrapped(std::move(services)), std::move(streams));

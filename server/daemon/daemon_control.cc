@@ -40,7 +40,7 @@ void Daemon::ReopenAuditLog() {
 }
 
 absl::Status Daemon::Reconfigure(const Settings& settings) {
-  SKEP_ASSIGN_OR_RETURN(std::optional<access::Policy> policy, LoadSecurity(settings));
+  SKEP_ASSIGN_OR_RETURN(access::Policy policy, LoadSecurity(settings));
   SKEP_ASSIGN_OR_RETURN(access::AuditLog audit, access::AuditLog::Open(settings.audit.target));
   server_->port().Post([this, policy = std::move(policy), audit = std::move(audit)]() mutable {
     guard_->SetPolicy(std::move(policy));

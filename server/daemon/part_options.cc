@@ -54,7 +54,6 @@ loop::LoopServer::Options LoopOptions(const Settings& settings) {
                               settings.server.max_in_flight_per_client};
   options.transport.tls = TlsFilesOf(settings);
   options.transport.require_client_certificate = settings.tls.client_auth == "require";
-  options.transport.identify_unix_peers = settings.auth.enabled;
   return options;
 }
 

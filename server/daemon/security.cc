@@ -6,8 +6,7 @@
 #include <utility>
 
 #include "server/access/token_file.h"
-#include "server/daemon/config/setting_table.h"
-#include "storage/base/endpoint.h"
+#include "server/daemon/unix_socket.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -29,11 +28,16 @@ wire::TlsFiles TlsFilesOf(const Settings& settings) {
   return {settings.tls.cert_file, settings.tls.key_file, settings.tls.client_ca_file};
 }
 
-absl::StatusOr<std::optional<access::Policy>> LoadSecurity(const Settings& settings) {
+absl::StatusOr<access::Policy> LoadSecurity(const Settings& settings) {
   SKEP_RETURN_IF_ERROR(Annotate(wire::CheckTlsFiles(TlsFilesOf(settings)), "[tls]"));
   const Settings::Auth& auth = settings.auth;
-  if (!auth.enabled) return std::nullopt;
-  access::Policy policy;
+  std::optional<access::Trust> clients;
+  if (!auth.enabled) {
+    clients.emplace(auth.trusted);
+    for (const std::string& path : SocketPaths(settings.server.listen))
+      clients->AddUsersOfSocket(path);
+  }
+  access::Policy policy(std::move(clients), access::Trust(settings.monitor.trusted));
   if (auth.read_only) policy.MakeReadOnly();
   for (const auto& [members, role] : {std::pair(&auth.readers, access::Role::kReader),
                                       std::pair(&auth.writers, access::Role::kWriter),
@@ -54,27 +58,7 @@ absl::StatusOr<std::optional<access::Policy>> LoadSecurity(const Settings& setti
     SKEP_RETURN_IF_ERROR(
         Annotate(access::LoadTokenFile(auth.token_file, &policy), "auth.token_file"));
   }
-  return std::optional(std::move(policy));
-}
-
-void WarnOfOpenEndpoints(const Settings& settings) {
-  const Settings::Tls& tls = settings.tls;
-  if (settings.auth.enabled || (!tls.client_ca_file.empty() && tls.client_auth == "require"))
-    return;
-  std::vector<std::string> endpoints = settings.server.listen;
-  endpoints.push_back(ThriftAddress(settings.thrift.listen));
-  for (const std::string& endpoint : endpoints) {
-    if (IsLocalEndpoint(endpoint)) continue;
-    Log(LogLevel::kWarn,
-        "daemon.listen_insecure",
-        {{"endpoint", endpoint},
-         {"warning",
-          tls.cert_file.empty()
-              ? "NO TLS AND NO AUTHENTICATION: anyone who can reach this port can abort "
-                "transactions and drop tables; set tls.cert_file and auth.enabled"
-              : "NO AUTHENTICATION: anyone who can reach this port can abort transactions and "
-                "drop tables; set auth.enabled"}});
-  }
+  return policy;
 }
 
 }  // namespace skep::daemon

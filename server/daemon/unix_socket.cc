@@ -21,14 +21,6 @@ namespace {
 
 constexpr char kPrefix[] = "unix:";
 
-std::vector<std::string> PathsOf(const std::vector<std::string>& endpoints) {
-  std::vector<std::string> paths;
-  for (const std::string& endpoint : endpoints) {
-    if (endpoint.starts_with(kPrefix)) paths.push_back(endpoint.substr(sizeof(kPrefix) - 1));
-  }
-  return paths;
-}
-
 absl::Status Unwritable(const std::string& path, int error, std::string_view way_out) {
   return MakeError(ErrorReason::kStorageUnwritable,
                    fmt::format("{}: {}; {}", path, std::strerror(error), way_out),
@@ -73,20 +65,28 @@ absl::Status Prepare(const std::string& path) {
 
 }  // namespace
 
+std::vector<std::string> SocketPaths(const std::vector<std::string>& endpoints) {
+  std::vector<std::string> paths;
+  for (const std::string& endpoint : endpoints) {
+    if (endpoint.starts_with(kPrefix)) paths.push_back(endpoint.substr(sizeof(kPrefix) - 1));
+  }
+  return paths;
+}
+
 absl::Status PrepareUnixSockets(const std::vector<std::string>& endpoints) {
-  for (const std::string& path : PathsOf(endpoints)) SKEP_RETURN_IF_ERROR(Prepare(path));
+  for (const std::string& path : SocketPaths(endpoints)) SKEP_RETURN_IF_ERROR(Prepare(path));
   return absl::OkStatus();
 }
 
 absl::Status OpenUnixSockets(const std::vector<std::string>& endpoints, mode_t mode) {
-  for (const std::string& path : PathsOf(endpoints)) {
+  for (const std::string& path : SocketPaths(endpoints)) {
     if (::chmod(path.c_str(), mode) != 0) return Unwritable(path, errno, "change server.listen");
   }
   return absl::OkStatus();
 }
 
 void RemoveUnixSockets(const std::vector<std::string>& endpoints) {
-  for (const std::string& path : PathsOf(endpoints)) ::unlink(path.c_str());
+  for (const std::string& path : SocketPaths(endpoints)) ::unlink(path.c_str());
 }
 
 }  // namespace skep::daemon

@@ -9,6 +9,9 @@
 
 namespace skep::daemon {
 
+// The paths of the Unix sockets among `endpoints`.
+std::vector<std::string> SocketPaths(const std::vector<std::string>& endpoints);
+
 // Makes room for the Unix sockets among `endpoints` ("unix:/run/skep/skepd.sock"): a socket that a
 // dead daemon left is removed, one that answers is another daemon's. Errors: kAlreadyExists
 // (metadata path) for that, and for what is no socket; kStorageUnwritable (metadata path, errno)

@@ -81,15 +81,26 @@ class LocalCall final : public loop::Call, public loop::Command {
 Backend::Backend(std::vector<loop::Service> services,
                  loop::BatchCore& core,
                  duties::TableChecker& checker,
+                 Authenticate authenticate,
                  CheckRole check_role,
                  AuditCall audit)
-    : core_(core), checker_(checker), check_role_(std::move(check_role)), audit_(std::move(audit)) {
+    : core_(core),
+      checker_(checker),
+      authenticate_(std::move(authenticate)),
+      check_role_(std::move(check_role)),
+      audit_(std::move(audit)) {
   for (loop::Service& service : services) {
     for (loop::Method& method : service.methods) {
       std::string request = method.path.substr(method.path.rfind('/') + 1) + "Request";
       methods_.emplace(std::move(request), std::move(method));
     }
   }
+}
+
+absl::Status Backend::Admit(const loop::Peer& peer, const std::string& method) {
+  absl::Status status = authenticate_(peer);
+  if (!status.ok()) Audit(peer, method.substr(0, 100), "", status);
+  return status;
 }
 
 absl::Status Backend::Call(const loop::Peer& peer,

@@ -37,12 +37,19 @@ class Backend {
                                        const std::string& target,
                                        const absl::Status&)>;
 
+  // As access::Guard::Authenticate. Runs on any thread.
+  using Authenticate = std::function<absl::Status(const loop::Peer&)>;
+
   // `core` and `checker` must outlive the backend, and the loop must run while calls are made.
   Backend(std::vector<loop::Service> services,
           loop::BatchCore& core,
           duties::TableChecker& checker,
+          Authenticate authenticate,
           CheckRole check_role,
           AuditCall audit);
+
+  // Whether `peer` may call any method at all. A refusal is audited under `method`.
+  absl::Status Admit(const loop::Peer& peer, const std::string& method);
 
   // Calls the method that the type of `request` is named after, and waits for its reply.
   absl::Status Call(const loop::Peer& peer,
@@ -73,6 +80,7 @@ class Backend {
   loop::BatchCore& core_;
   loop::LoopPort port_{core_, core_.executor()};
   duties::TableChecker& checker_;
+  const Authenticate authenticate_;
   const CheckRole check_role_;
   const AuditCall audit_;
 };

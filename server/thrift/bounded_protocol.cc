@@ -1,10 +1,16 @@
 #include "server/thrift/bounded_protocol.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TBufferTransports.h>
+
+#include "server/thrift/unserved_methods.h"
+#include "storage/base/log.h"
 
 namespace skep::thrift {
 namespace {
@@ -12,12 +18,7 @@ namespace {
 namespace protocol = apache::thrift::protocol;
 namespace transport = apache::thrift::transport;
 
-// An empty structure takes one byte on the wire but hundreds in memory. So a request may announce
-// only this many list and map elements more than the bytes read so far account for.
-constexpr int64_t kMaxElements = 100'000;
-constexpr int64_t kBytesPerElement = 12;
-// Also of containers that Thrift skips. It multiplies this by an element's size in an int.
-constexpr int32_t kMaxContainerSize = 10'000'000;
+constexpr int32_t kMaxListSize = 100'000;
 constexpr uint32_t kMaxDepth = 32;
 constexpr uint32_t kBufferBytes = 16 << 10;
 
@@ -25,38 +26,59 @@ constexpr uint32_t kBufferBytes = 16 << 10;
   throw protocol::TProtocolException(protocol::TProtocolException::SIZE_LIMIT, complaint);
 }
 
-class CountingTransport final : public transport::TVirtualTransport<CountingTransport> {
+// Keeps the bytes of the current message, so that it can be read twice.
+class MessageTransport final : public transport::TVirtualTransport<MessageTransport> {
  public:
-  explicit CountingTransport(std::shared_ptr<transport::TTransport> socket)
-      : buffer_(std::move(socket), kBufferBytes) {}
+  MessageTransport(std::shared_ptr<transport::TTransport> socket, size_t max_bytes)
+      : socket_(std::move(socket)), output_(socket_, 1, kBufferBytes), max_bytes_(max_bytes) {}
 
-  void Allow(int64_t bytes) { left_ = bytes; }
-  int64_t left() const { return left_; }
+  size_t position() const { return position_; }
+  void Rewind(size_t position) { position_ = position; }
 
   // NOLINTBEGIN(readability-identifier-naming): TVirtualTransport calls these by name.
-  uint32_t readAll(uint8_t* bytes, uint32_t size) {
-    left_ -= size;
-    if (left_ < 0) Exceed("the request is larger than thrift.max_message");
-    return buffer_.readAll(bytes, size);
+  // Thrift allocates a string of the announced length unless it can borrow the bytes.
+  const uint8_t* borrow(uint8_t* /*unused*/, const uint32_t* size) {
+    if (position_ + *size > max_bytes_) Exceed("the request is larger than thrift.max_message");
+    while (input_.size() < position_ + *size) {
+      std::array<char, kBufferBytes> bytes;  // NOLINT(*-member-init)
+      const uint32_t count = socket_->read(reinterpret_cast<uint8_t*>(bytes.data()), bytes.size());
+      if (count == 0)
+        throw transport::TTransportException(transport::TTransportException::END_OF_FILE);
+      input_.append(bytes.data(), count);
+    }
+    return reinterpret_cast<const uint8_t*>(input_.data()) + position_;
   }
-  void write(const uint8_t* bytes, uint32_t size) { buffer_.write(bytes, size); }
+  void consume(uint32_t size) { position_ += size; }
+  uint32_t readAll(uint8_t* bytes, uint32_t size) {
+    std::copy_n(borrow(nullptr, &size), size, bytes);
+    consume(size);
+    return size;
+  }
+  void write(const uint8_t* bytes, uint32_t size) { output_.write(bytes, size); }
   // NOLINTEND(readability-identifier-naming)
-  void flush() override { buffer_.flush(); }
-  bool isOpen() const override { return buffer_.isOpen(); }
-  bool peek() override { return buffer_.peek(); }
-  void close() override { buffer_.getUnderlyingTransport()->close(); }
+  uint32_t readEnd() override {
+    input_.substr(position_).swap(input_);  // frees the memory of a large message
+    return std::exchange(position_, 0);
+  }
+  void flush() override { output_.flush(); }
+  bool isOpen() const override { return socket_->isOpen(); }
+  bool peek() override { return position_ < input_.size() || socket_->peek(); }
+  void close() override { socket_->close(); }
 
  private:
-  transport::TBufferedTransport buffer_;
-  int64_t left_ = 0;
+  const std::shared_ptr<transport::TTransport> socket_;
+  transport::TBufferedTransport output_;
+  const size_t max_bytes_;
+  std::string input_;
+  size_t position_ = 0;
 };
 
-class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTransport> {
+class BoundedProtocol final : public protocol::TBinaryProtocolT<MessageTransport> {
  public:
   BoundedProtocol(std::shared_ptr<transport::TTransport> socket, int32_t max_bytes)
-      : TBinaryProtocolT(std::make_shared<CountingTransport>(std::move(socket)),
-                         max_bytes,
-                         kMaxContainerSize,
+      : TBinaryProtocolT(std::make_shared<MessageTransport>(std::move(socket), max_bytes),
+                         /*string_limit=*/0,
+                         kMaxListSize,
                          true,
                          true),
         max_bytes_(max_bytes) {
@@ -66,9 +88,21 @@ class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTranspor
   uint32_t readMessageBegin_virt(std::string& name,
                                  protocol::TMessageType& type,
                                  int32_t& sequence) override {
-    trans_->Allow(max_bytes_);
-    elements_ = 0;
-    return readMessageBegin(name, type, sequence);
+    readMessageBegin(name, type, sequence);
+    method_ = name;
+    sequence_ = sequence;
+    const size_t header_bytes = trans_->position();
+    try {
+      skip(protocol::T_STRUCT);
+    } catch (const protocol::TProtocolException& error) {
+      Refuse(error.what());
+    }
+    // An empty structure takes one byte on the wire but hundreds in memory. No real element takes
+    // fewer than 4 bytes, and in a large request they take 12 on average.
+    const auto bytes = static_cast<int64_t>(trans_->position());
+    elements_left_ = std::min(1000 + bytes / 4, kMaxListSize + bytes / 12);
+    trans_->Rewind(header_bytes);
+    return header_bytes;
   }
   uint32_t readListBegin_virt(protocol::TType& type, uint32_t& size) override {
     return Counted(readListBegin(type, size), size);
@@ -81,15 +115,31 @@ class BoundedProtocol final : public protocol::TBinaryProtocolT<CountingTranspor
 
  private:
   uint32_t Counted(uint32_t header_bytes, const uint32_t& elements) {
-    elements_ += elements;
-    if (elements > kMaxElements ||
-        elements_ > kMaxElements + (max_bytes_ - trans_->left()) / kBytesPerElement)
-      Exceed("the request has too many list and map elements");
+    elements_left_ -= elements;
+    if (elements_left_ < 0) Refuse("the request has too many empty list and map elements");
     return header_bytes;
   }
 
+  [[noreturn]] void Refuse(const char* why) {
+    const std::string message = fmt::format(
+        "{}; a request may have {} bytes, {} levels, and {} elements in each list or map",
+        why,
+        max_bytes_,
+        kMaxDepth,
+        kMaxListSize);
+    Log(LogLevel::kWarn, "thrift.request_refused", {{"error", message}});
+    RefuseMethod(method_,
+                 sequence_,
+                 message,
+                 *this,
+                 apache::thrift::TApplicationException::INVALID_PROTOCOL);
+    Exceed(why);
+  }
+
   const int32_t max_bytes_;
-  int64_t elements_ = 0;
+  std::string method_;
+  int32_t sequence_ = 0;
+  int64_t elements_left_ = 0;
 };
 
 class Factory final : public protocol::TProtocolFactory {

@@ -7,6 +7,7 @@
 
 #include "proto/hive/attachments.h"
 #include "proto/hive/table_conversion.h"
+#include "proto/wire/base_wire.h"
 #include "proto/wire/catalog_wire.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -28,6 +29,12 @@ absl::Status Caller::TryCall(const google::protobuf::Message& request,
 const loop::Peer& Caller::peer() {
   if (!peer_) peer_ = identify_();
   return *peer_;
+}
+
+void Caller::set_user(Text user) {
+  user_ = user;
+  peer_ = peer();
+  peer_->claimed_user = user.substr(0, wire::kMaxUserBytes);
 }
 
 void Caller::NoteOpened(TxnId txn, Text user) {

@@ -61,7 +61,7 @@ class Caller {
   const loop::Peer& peer();
 
   // As the client claims; a label that grants nothing.
-  void set_user(Text user) { user_ = user; }
+  void set_user(Text user);
   // Only Hive's own client makes certain calls. Any other is taken for Trino.
   void MarkAsHive() { reader_ = Reader::kHive; }
   // Before it is given the write ids of a transactional table.

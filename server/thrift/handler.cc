@@ -20,10 +20,12 @@
 #include "server/thrift/methods/transaction_methods.h"
 #include "server/thrift/methods/view_methods.h"
 #include "server/thrift/unserved_methods.h"
+#include "storage/model/errors.h"
 
 namespace skep::thrift {
 namespace {
 
+using apache::thrift::TApplicationException;
 using apache::thrift::protocol::TProtocol;
 
 class Handler final : public ActivityMethods,
@@ -66,7 +68,8 @@ class Processor final : public hive::MetastoreServiceProcessor {
  public:
   Processor(std::unique_ptr<Caller> caller, Backend& backend)
       : MetastoreServiceProcessor(std::make_shared<Handler>(*caller, backend)),
-        caller_(std::move(caller)) {}
+        caller_(std::move(caller)),
+        backend_(backend) {}
 
  private:
   bool dispatchCall(TProtocol* in,
@@ -74,6 +77,15 @@ class Processor final : public hive::MetastoreServiceProcessor {
                     const std::string& method,
                     int32_t sequence,
                     void* context) override {
+    if (const absl::Status admitted = backend_.Admit(caller_->peer(), method); !admitted.ok()) {
+      SkipArguments(*in);
+      RefuseMethod(method,
+                   sequence,
+                   "UNAUTHENTICATED: " + MessageOf(admitted),
+                   *out,
+                   TApplicationException::UNSUPPORTED_CLIENT_TYPE);
+      return true;
+    }
     UseCatalogAliases(caller_->environment().catalog_aliases);
     if (AnswerUnservedMethod(method, sequence, *in, *out)) return true;
     std::shared_ptr<TProtocol> renumbered;
@@ -92,6 +104,7 @@ class Processor final : public hive::MetastoreServiceProcessor {
   }
 
   const std::unique_ptr<Caller> caller_;
+  Backend& backend_;
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 
 #include "client/hive/kerberos_transport.h"
 #include "client/hive/sasl_transport.h"
+#include "server/loop/transport/identify.h"
 #include "server/thrift/tokens/digest_transport.h"
 #include "server/thrift/tokens/token_format.h"
 #include "storage/base/clock.h"
@@ -222,9 +223,9 @@ loop::Peer PeerOf(TTransport& connection) {
   const auto* const kerberos = dynamic_cast<KerberosConnection*>(&connection);
   auto& socket = dynamic_cast<TSocket&>(kerberos != nullptr ? kerberos->socket() : connection);
   const auto* const tls = dynamic_cast<const TlsSocket*>(&socket);
-  loop::Peer peer{
-      .address = fmt::format("thrift:{}:{}", socket.getPeerAddress(), socket.getPeerPort()),
-      .certificate_name = tls == nullptr ? "" : tls->CertificateName()};
+  loop::Peer peer = loop::IdentifyPeer(socket.getSocketFD());
+  peer.address = fmt::format("thrift:{}:{}", socket.getPeerAddress(), socket.getPeerPort());
+  if (tls != nullptr) peer.certificate_name = tls->CertificateName();
   if (kerberos != nullptr) kerberos->Describe(peer);
   return peer;
 }

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include <fmt/format.h>
-#include <thrift/TApplicationException.h>
 
 #include "storage/base/text.h"
 
@@ -167,9 +166,7 @@ bool AnswerUnservedMethod(const std::string& method,
                           protocol::TProtocol& out) {
   const MethodGroup* const group = FindUnservedGroup(method);
   if (group == nullptr) return false;
-  in.skip(protocol::T_STRUCT);
-  in.readMessageEnd();
-  in.getTransport()->readEnd();
+  SkipArguments(in);
   if (group->answer == Answer::kRefusal) {
     // Some clients look for Thrift's own words.
     RefuseMethod(
@@ -182,13 +179,19 @@ bool AnswerUnservedMethod(const std::string& method,
   return true;
 }
 
+void SkipArguments(protocol::TProtocol& in) {
+  in.skip(protocol::T_STRUCT);
+  in.readMessageEnd();
+  in.getTransport()->readEnd();
+}
+
 void RefuseMethod(const std::string& method,
                   int32_t sequence,
                   const std::string& message,
-                  protocol::TProtocol& out) {
-  using apache::thrift::TApplicationException;
+                  protocol::TProtocol& out,
+                  apache::thrift::TApplicationException::TApplicationExceptionType type) {
   out.writeMessageBegin(method, protocol::T_EXCEPTION, sequence);
-  TApplicationException(TApplicationException::UNKNOWN_METHOD, message).write(&out);
+  apache::thrift::TApplicationException(type, message).write(&out);
   FinishReply(out);
 }
 

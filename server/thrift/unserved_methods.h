@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include <thrift/TApplicationException.h>
 #include <thrift/protocol/TProtocol.h>
 
 namespace skep::thrift {
@@ -16,10 +17,14 @@ bool AnswerUnservedMethod(const std::string& method,
                           apache::thrift::protocol::TProtocol& in,
                           apache::thrift::protocol::TProtocol& out);
 
-// Sends UNKNOWN_METHOD. Clients do not retry that, and some then try another way.
+void SkipArguments(apache::thrift::protocol::TProtocol& in);
+
+// Clients do not retry UNKNOWN_METHOD, and some then try another way.
 void RefuseMethod(const std::string& method,
                   int32_t sequence,
                   const std::string& message,
-                  apache::thrift::protocol::TProtocol& out);
+                  apache::thrift::protocol::TProtocol& out,
+                  apache::thrift::TApplicationException::TApplicationExceptionType type =
+                      apache::thrift::TApplicationException::UNKNOWN_METHOD);
 
 }  // namespace skep::thrift

@@ -97,6 +97,11 @@ std::string ErrorText(std::string_view what,
           "The server's certificate was not accepted: check --tls-ca, and that --endpoint has a "
           "host name in its certificate.";
     }
+    if (endpoint.starts_with("unix:") && absl::StrContains(message, "Permission denied")) {
+      connection =
+          "You may not open the daemon's socket: join its group and log in again, or use the "
+          "daemon's port once auth.trusted names you.";
+    }
     remedy = connection;
   }
   if (!remedy.empty()) text += (text.back() == '^' ? "\n" : " ") + std::string(remedy);

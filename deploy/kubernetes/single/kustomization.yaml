@@ -9,5 +9,7 @@ configMapGenerator:
       - SKEP_SERVER_LISTEN=unix:/run/skep/skepd.sock,0.0.0.0:7083
       - SKEP_MONITOR_LISTEN=0.0.0.0:7084
       - SKEP_THRIFT_LISTEN=0.0.0.0:9083
+      # The network of the pods, such as 10.244.0.0/16. The daemon does not start without it.
+      - SKEP_AUTH_TRUSTED=
       - SKEP_WAREHOUSE_ROOTS=/warehouse
       - SKEP_COMPACTOR_WORKERS=0

@@ -12,7 +12,7 @@ spec:
     - {name: monitor, port: 7084}
     - {name: thrift, port: 9083}
 ---
-# Until authentication is set up, anyone who can connect is an operator.
+# Without authentication, every pod that can connect from the trusted network is an operator.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -44,6 +44,14 @@ Item ReadGrant(const std::string& grant) {
 
 }  // namespace
 
+Item ReadTrusted(const std::string& entry) {
+  const bool is_name = entry.find_first_of("/:*, ") == entry.npos &&
+                       entry.find_first_not_of("0123456789.") != entry.npos;
+  if (is_name ? ReadMember(entry).broken.empty() : access::Network::Parse(entry).has_value())
+    return {entry, ""};
+  return {"", R"(local users, @groups or networks, such as "trino", "@hadoop" or "10.0.0.0/24")"};
+}
+
 void AddThriftKeys(std::vector<Setting>* table) {
   table->push_back(TextKey(
       SKEP_FIELD(thrift.listen),
@@ -155,7 +163,12 @@ void AddSecurityKeys(std::vector<Setting>* table) {
   table->push_back(BooleanKey(
       SKEP_FIELD(auth.enabled),
       "false",
-      "Authenticate clients and enforce roles. Otherwise anyone who can connect is an operator."));
+      "Authenticate clients and enforce roles. Otherwise every admitted client is an operator."));
+  table->push_back(ListKey(SKEP_FIELD(auth.trusted),
+                           {},
+                           "Without auth.enabled: the local users, @groups and networks that the "
+                           "ports admit, besides the Unix socket's users.",
+                           ReadTrusted));
   table->push_back(
       TextKey(SKEP_FIELD(auth.token_file),
               "",

@@ -14,6 +14,7 @@ Reload PlanReload(const Settings& running, const Settings& configured) {
   next.cleaner = configured.cleaner;
   next.scrub = configured.scrub;
   next.log = configured.log;
+  next.monitor.trusted = configured.monitor.trusted;
   next.audit = configured.audit;
   if (configured.auth.enabled == running.auth.enabled) next.auth = configured.auth;
   // The state machine keeps the values that it started with.

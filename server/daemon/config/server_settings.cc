@@ -46,7 +46,7 @@ void AddServerKeys(std::vector<Setting>* table) {
   table->push_back(ListKey(
       SKEP_FIELD(server.listen),
       {"unix:/run/skep/skepd.sock", "127.0.0.1:7083"},
-      "Endpoints of the gRPC services. Set up [tls] and [auth] before adding one for other hosts.",
+      "Endpoints of the gRPC services. One for other hosts needs auth.enabled or auth.trusted.",
       ReadEndpoint));
   table->push_back(TextKey(
       SKEP_FIELD(server.name),
@@ -127,6 +127,11 @@ void AddStoreKeys(std::vector<Setting>* table) {
                                                 ReadEndpoint(address).broken.empty();
                              return address.empty() || valid ? "" : "HOST:PORT, as 127.0.0.1:7084";
                            }));
+  table->push_back(ListKey(SKEP_FIELD(monitor.trusted),
+                           {},
+                           "Further local users, @groups and networks that may see the status page "
+                           "and the metrics.",
+                           ReadTrusted));
   table->push_back(DurationKey(SKEP_FIELD(monitor.interval),
                                "1m",
                                "How often the delta directories of changed partitions are counted.",

@@ -29,6 +29,7 @@ void AddLogKeys(std::vector<Setting>* table);
 // A check returns the rule that the value breaks, or nothing.
 std::string CheckPath(const std::string& path);
 std::string CheckPool(const std::string& text);
+Item ReadTrusted(const std::string& entry);
 Item ReadEndpoint(const std::string& endpoint);
 
 inline auto OneOf(std::vector<std::string> allowed) {

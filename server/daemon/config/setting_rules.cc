@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "server/access/trust.h"
 #include "server/daemon/config/setting_table.h"
 #include "storage/base/endpoint.h"
 #include "storage/fs/file_system.h"
@@ -28,7 +29,9 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
   }
   if (!settings.delegation.proxies.empty() && settings.thrift.keytab.empty())
     broken->push_back({"delegation.proxies", "set together with thrift.keytab"});
-  if (!settings.auth.enabled && settings.auth != Settings::Auth())
+  if (settings.auth.enabled && !settings.auth.trusted.empty())
+    broken->push_back({"auth.trusted", "empty when auth.enabled is set; grant roles instead"});
+  if (!settings.auth.enabled && settings.auth != Settings::Auth{.trusted = settings.auth.trusted})
     broken->push_back({"auth.enabled", "true when tokens or roles are configured"});
   if (settings.auth.enabled && tls.cert_file.empty() &&
       !std::ranges::all_of(settings.server.listen, IsLocalEndpoint)) {
@@ -36,6 +39,31 @@ void CheckSecurity(const Settings& settings, std::vector<BrokenRule>* broken) {
                        "only Unix sockets and loopback addresses when auth.enabled is set without "
                        "tls.cert_file, so that tokens are not sent unencrypted"});
   }
+}
+
+bool HasNetwork(const std::vector<std::string>& trusted) {
+  return std::ranges::any_of(
+      trusted, [](const std::string& entry) { return access::Network::Parse(entry).has_value(); });
+}
+
+// A listener for other hosts must be told whom it admits.
+void CheckListeners(const Settings& settings, std::vector<BrokenRule>* broken) {
+  if (settings.auth.enabled || HasNetwork(settings.auth.trusted)) return;
+  const auto is_open = [](const std::string& address) {
+    return !address.empty() && !IsLocalEndpoint(address);
+  };
+  const auto rule = [](const std::string& setting, const std::string& other_way) {
+    return "on loopback, unless you name the networks to trust, as in " + setting +
+           R"( = ["10.0.0.0/24"], or set up authentication with )" + other_way;
+  };
+  if (is_open(settings.monitor.listen) && !HasNetwork(settings.monitor.trusted))
+    broken->push_back({"monitor.listen", rule("monitor.trusted", "auth.enabled")});
+  if (!settings.tls.client_ca_file.empty() && settings.tls.client_auth == "require") return;
+  if (std::ranges::any_of(settings.server.listen, is_open))
+    broken->push_back({"server.listen", rule("auth.trusted", "auth.enabled")});
+  if (is_open(ThriftAddress(settings.thrift.listen)) && settings.thrift.keytab.empty())
+    broken->push_back(
+        {"thrift.listen", rule("auth.trusted", "thrift.keytab or tls.client_ca_file")});
 }
 
 }  // namespace
@@ -52,6 +80,7 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
     broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
   }
   CheckSecurity(settings, &broken);
+  CheckListeners(settings, &broken);
   const auto& roots = settings.warehouse.roots;
   for (size_t i = 0; i < roots.size(); ++i) {
     if (HasPathPrefix(settings.store.path, roots[i])) {

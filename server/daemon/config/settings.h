@@ -32,6 +32,7 @@ struct Settings {
   } backup;
   struct Monitor {
     std::string listen;  // empty: off
+    std::vector<std::string> trusted;
     std::chrono::milliseconds interval{0};
     std::chrono::milliseconds max_replica_lag{0};
     bool has_max_replica_lag = false;  // it is set, and not only the default
@@ -69,6 +70,7 @@ struct Settings {
   } tls;
   struct Auth {
     bool enabled = false;
+    std::vector<std::string> trusted;
     std::string token_file;
     std::vector<std::string> readers;
     std::vector<std::string> writers;

@@ -27,6 +27,7 @@
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
 #include "storage/base/log.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
@@ -57,8 +58,8 @@ class ServerProcess {
       : line_(line), settings_(std::move(settings)), hooks_(hooks) {}
 
   int Run() {
-    if (const auto policy = LoadSecurity(settings_); !policy.ok())
-      return Fail(policy.status(), kExitConfig);
+    if (const absl::Status status = ProtectPages(settings_); !status.ok())
+      return Fail(status, kExitConfig);
     if (const absl::Status status = backend_->CheckNoRestorePending(); !status.ok())
       return Fail(status, kExitConfig);
     notifier_.Status("opening the store");
@@ -87,6 +88,14 @@ class ServerProcess {
     if (started_) Log(LogLevel::kCritical, "daemon.failed", {{"error", MessageOf(status)}});
     fmt::print(stderr, "skepd: cannot {}: {}\n", started_ ? "go on" : "start", MessageOf(status));
     return code;
+  }
+
+  absl::Status ProtectPages(const Settings& settings) {
+    SKEP_ASSIGN_OR_RETURN(access::Policy policy, LoadSecurity(settings));
+    http_.SetCheck([this, policy = std::move(policy)](const loop::Peer& peer) {
+      return policy.CheckMayView(peer, clock_.Now());
+    });
+    return absl::OkStatus();
   }
 
   Outcome StandBy(const absl::Status& why) {
@@ -216,10 +225,8 @@ class ServerProcess {
     const auto reload = PlanReload(settings_, config.settings);
     const bool log_changed = reload.settings.log != settings_.log;
     absl::Status status = log_changed ? ConfigureLog(reload.settings.log) : absl::OkStatus();
-    if (status.ok()) {
-      status = daemon != nullptr ? daemon->Reconfigure(reload.settings)
-                                 : LoadSecurity(reload.settings).status();
-    }
+    if (status.ok() && daemon != nullptr) status = daemon->Reconfigure(reload.settings);
+    if (status.ok()) status = ProtectPages(reload.settings);
     if (!status.ok() && log_changed) ConfigureLog(settings_.log).IgnoreError();
     record(JoinText(reload.applied, ","), status);
     if (!status.ok())

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include <google/protobuf/io/gzip_stream.h>
 #include <google/protobuf/message_lite.h>
 #include <grpc/support/time.h>
 #include <grpcpp/impl/rpc_service_method.h>
@@ -40,6 +41,8 @@ grpc::Slice SliceOf(const std::shared_ptr<const std::string>& bytes) {
       holder);
 }
 
+}  // namespace
+
 std::string_view HeaderOf(const grpc::ServerContext& context, const char* key) {
   const auto& metadata = context.client_metadata();
   const auto found = metadata.find(key);
@@ -47,7 +50,27 @@ std::string_view HeaderOf(const grpc::ServerContext& context, const char* key) {
   return {found->second.data(), found->second.size()};
 }
 
-}  // namespace
+absl::Status InflateAndCheckSize(grpc::ByteBuffer* message, int64_t limit) {
+  if (!message->Valid()) return absl::OkStatus();
+  const auto size = static_cast<int64_t>(message->Length());
+  if (size > limit) return wire::TooLarge(size, limit);
+  // ByteBuffer does not tell this itself, but gRPC asserts that it has this representation.
+  if ((*reinterpret_cast<grpc_byte_buffer**>(message))->data.raw.compression == GRPC_COMPRESS_NONE)
+    return absl::OkStatus();
+  std::string inflated;
+  {
+    grpc::ProtoBufferReader reader(message);
+    google::protobuf::io::GzipInputStream stream(&reader);  // also reads "deflate"
+    const void* bytes = nullptr;
+    for (int count = 0; std::ssize(inflated) <= limit && stream.Next(&bytes, &count);)
+      inflated.append(static_cast<const char*>(bytes), count);
+    if (std::ssize(inflated) > limit) return wire::TooLarge(std::ssize(inflated), limit);
+    if (stream.ZlibErrorCode() != Z_STREAM_END) return wire::NotParsed();
+  }
+  const grpc::Slice slice(inflated);
+  *message = grpc::ByteBuffer(&slice, 1);
+  return absl::OkStatus();
+}
 
 std::string_view ClientOf(const grpc::ServerContext& context) {
   return HeaderOf(context, wire::kClientIdKey);
@@ -100,10 +123,7 @@ void GrpcCall::Arrived(bool ok) {
 
 absl::Status GrpcCall::Admit() {
   SKEP_RETURN_IF_ERROR(CheckReleaseOf(*context_));
-  const auto size = static_cast<int64_t>(request_.Length());
-  if (size > transport_.options_.max_message) {
-    return wire::TooLarge(size, transport_.options_.max_message);
-  }
+  SKEP_RETURN_IF_ERROR(InflateAndCheckSize(&request_, transport_.options_.max_message));
   SKEP_ASSIGN_OR_RETURN(client_,
                         transport_.admission_.Enter(method().call_class, ClientOf(*context_)));
   transport_.in_flight_.fetch_add(1, std::memory_order_relaxed);

@@ -17,6 +17,12 @@
 
 namespace skep::loop {
 
+// The value of a call's metadata; empty: none.
+std::string_view HeaderOf(const grpc::ServerContext& context, const char* key);
+
+// Inflates a compressed message, but no further than `limit`. Errors: kInvalidRequest.
+absl::Status InflateAndCheckSize(grpc::ByteBuffer* message, int64_t limit);
+
 // The name that the calling process gives itself; empty: none.
 std::string_view ClientOf(const grpc::ServerContext& context);
 

@@ -120,10 +120,10 @@ class GrpcStreamService::Call final : public Stream {
   void WasRead(bool ok) {
     --events_;
     if (!over_) {
-      const auto size = static_cast<int64_t>(ok ? incoming_.Length() : 0);
       const int64_t limit = service_.transport_->options().max_message;
-      if (size > limit) {
-        Finish(wire::ToGrpc(wire::TooLarge(size, limit)));
+      const absl::Status fits = ok ? InflateAndCheckSize(&incoming_, limit) : absl::OkStatus();
+      if (!fits.ok()) {
+        Finish(wire::ToGrpc(fits));
       } else if (ok) {
         if (Admit()) service_.handler_.Message(*this, BytesOf(&incoming_));
         if (!status_) Read();

@@ -1,22 +1,25 @@
 #include "server/loop/transport/grpc_transport.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <climits>
 
-#include <fmt/format.h>
 #include <grpc/support/time.h>
+#include <grpcpp/resource_quota.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server_context.h>
 #include <grpcpp/server_posix.h>
 
+#include "proto/wire/base_wire.h"
 #include "proto/wire/token.h"
 #include "server/loop/transport/grpc_call.h"
 #include "server/loop/transport/grpc_deadline.h"
-#include "server/loop/transport/unix_listener.h"
+#include "server/loop/transport/identify.h"
 #include "storage/base/endpoint.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/errors.h"
+#include "storage/model/names.h"
 
 namespace skep::loop {
 namespace {
@@ -27,14 +30,17 @@ void SetLimits(const GrpcTransport::Options& options, grpc::ServerBuilder* build
   constexpr int64_t kRoomToSayWhy = 2;
   builder->SetMaxReceiveMessageSize(
       static_cast<int>(std::min<int64_t>(options.max_message * kRoomToSayWhy, INT_MAX)));
+  // gRPC 1.51 takes in all of a message before it checks the size. Beyond this, it cancels calls.
+  const int64_t memory = 64 * std::max<int64_t>(options.max_message, 4 << 20);
+  builder->SetResourceQuota(grpc::ResourceQuota().Resize(memory));
   // A call beyond this number is not even sent: those that wait must leave room for the commit that
   // they wait for.
   const int64_t streams = options.limits.in_flight * (1 + Admission::kWaitingPerSlot) +
                           options.spare_streams_per_connection;
   builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS,
                               static_cast<int>(std::min<int64_t>(streams, INT_MAX)));
-  // Two servers on one port would share the clients between them.
-  builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  // gRPC 1.51 would inflate all of a message before it checks the size; see InflateAndCheckSize.
+  builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 10'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   // Frees the streams of a client whose host vanished without closing the connection.
@@ -74,65 +80,69 @@ GrpcTransport::~GrpcTransport() = default;
 absl::Status GrpcTransport::Start() {
   grpc::ServerBuilder builder;
   SetLimits(options_, &builder);
-  std::vector<int> ports(options_.listen.size(), 0);
-  for (size_t i = 0; i < options_.listen.size(); ++i) {
-    const std::string& endpoint = options_.listen[i];
-    const bool local = endpoint.starts_with("unix:");
-    if (local && options_.identify_unix_peers) {
-      if (!unix_listener_) unix_listener_ = std::make_unique<UnixListener>();
-      SKEP_RETURN_IF_ERROR(unix_listener_->Listen(endpoint.substr(endpoint.find(':') + 1)));
-      ports[i] = 1;  // as gRPC reports a bound Unix socket
-      continue;
-    }
-    builder.AddListeningPort(
-        endpoint,
-        local || options_.tls.cert.empty()
-            ? grpc::InsecureServerCredentials()
-            : wire::ServerTlsCredentials(options_.tls, options_.require_client_certificate),
-        &ports[i]);
+  for (const std::string& endpoint : options_.listen) {
+    SKEP_ASSIGN_OR_RETURN(endpoints_.emplace_back(), listener_.Listen(endpoint, "server.listen"));
   }
+  acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
+      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+      options_.tls.cert.empty()
+          ? grpc::InsecureServerCredentials()
+          : wire::ServerTlsCredentials(options_.tls, options_.require_client_certificate));
   for (const auto& service : services_) builder.RegisterService(service.get());
   for (const auto& stream : streams_) builder.RegisterService(&stream->grpc_service());
   queue_ = builder.AddCompletionQueue();
   server_ = builder.BuildAndStart();
-  if (server_ == nullptr) {
-    size_t failed = 0;
-    while (failed + 1 < ports.size() && ports[failed] != 0) ++failed;
-    const std::string endpoint = options_.listen.empty() ? "nothing" : options_.listen[failed];
-    return MakeError(
-        ErrorReason::kOperationNotAllowed,
-        fmt::format("cannot listen on {}: it is in use by another process, or not an address "
-                    "of this host; change server.listen",
-                    endpoint),
-        {{"endpoint", endpoint}});
-  }
-  for (size_t i = 0; i < ports.size(); ++i) {
-    const std::string& given = options_.listen[i];
-    endpoints_.push_back(given.starts_with("unix:") ? given : WithPort(given, ports[i]));
-  }
+  if (server_ == nullptr) return absl::InternalError("gRPC cannot start; check the files of [tls]");
   for (const auto& service : services_) {
     for (int path = 0; path < service->path_count(); ++path) {
       for (int n = 0; n < service->MethodAt(path).registered; ++n) Register(*service, path);
     }
   }
   for (const auto& stream : streams_) stream->Start(*queue_, *this);
-  if (unix_listener_)
-    unix_listener_->Start([this](int fd) { grpc::AddInsecureChannelFromFd(server_.get(), fd); });
+  listener_.Start(std::bind_front(&GrpcTransport::Adopt, this));
   return absl::OkStatus();
+}
+
+void GrpcTransport::Adopt(fs::UniqueFd connection) {
+  Peer peer = IdentifyPeer(connection.get());
+  if (peer.unix_user == nullptr || (peer.address != kUnixAddress && !options_.tls.cert.empty())) {
+    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
+    parameters.fd = connection.Release();
+    return acceptor_->HandleNewConnection(&parameters);
+  }
+  {
+    // A call names such a connection only by the descriptor, and may still be queued when that is
+    // closed and reused. So a number that has served one user is never handed out for another.
+    const absl::MutexLock lock(&peers_mutex_);
+    while (true) {
+      const Peer& last = local_peers_.try_emplace(connection.get(), peer).first->second;
+      if (last.unix_user->uid == peer.unix_user->uid && last.address == peer.address) break;
+      connection = fs::UniqueFd(::fcntl(connection.get(), F_DUPFD_CLOEXEC, connection.get() + 1));
+      if (!connection.is_open()) return;
+    }
+    local_peers_[connection.get()] = std::move(peer);
+  }
+  grpc::AddInsecureChannelFromFd(server_.get(), connection.Release());
 }
 
 Peer GrpcTransport::PeerOf(const grpc::ServerContext& context) const {
   Peer peer{.address = context.peer()};
+  if (peer.address.starts_with("fd:")) {
+    const absl::MutexLock lock(&peers_mutex_);
+    peer = local_peers_.at(ParseInt64(peer.address.substr(3)).value_or(-1));
+  } else if (peer.address.starts_with("unix")) {
+    peer.address = kUnixAddress;
+  } else {
+    // "ipv4:10.0.0.7:40123", or "ipv6:%5B::1%5D:40123"
+    const std::string uri = UnescapePathComponent(peer.address);
+    peer.host = HostOf(SplitAddress(uri.substr(uri.find(':') + 1)).host);
+    peer.claimed_user = HeaderOf(context, wire::kUserKey).substr(0, wire::kMaxUserBytes);
+    if (!options_.tls.ca.empty() && context.auth_context() != nullptr)
+      peer.certificate_name = CertificateName(*context.auth_context());
+  }
   const auto& metadata = context.client_metadata();
   if (const auto found = metadata.find(wire::kAuthorizationKey); found != metadata.end())
     peer.token_digest = wire::BearerTokenDigest({found->second.data(), found->second.size()});
-  // gRPC names a connection that it was handed after its descriptor.
-  if (unix_listener_ && peer.address.starts_with("fd:")) {
-    peer.unix_user = unix_listener_->UserOf(ParseInt64(peer.address.substr(3)).value_or(-1));
-    peer.address = "unix";
-  } else if (!options_.tls.ca.empty() && context.auth_context() != nullptr) {
-    peer.certificate_name = CertificateName(*context.auth_context());
-  }
   return peer;
 }
 
@@ -179,7 +189,7 @@ void GrpcTransport::Close() {
 }
 
 void GrpcTransport::Shutdown(std::chrono::system_clock::time_point deadline) {
-  if (unix_listener_) unix_listener_->Stop();
+  listener_.Stop();
   server_->Shutdown(deadline);
   server_down_.store(true, std::memory_order_release);
   Wake();

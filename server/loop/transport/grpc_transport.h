@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <absl/base/thread_annotations.h>
@@ -17,6 +18,7 @@
 #include "proto/wire/tls.h"
 #include "server/loop/admission.h"
 #include "server/loop/call.h"
+#include "server/loop/transport/listener.h"
 #include "server/loop/transport/transport.h"
 
 namespace skep::loop {
@@ -24,7 +26,6 @@ namespace skep::loop {
 class GrpcCall;
 class GrpcService;
 class GrpcTransport;
-class UnixListener;
 
 // What a tag of the completion queue points to.
 class CompletionEvent {
@@ -64,7 +65,6 @@ class GrpcTransport final : public Transport {
     // With a certificate, every TCP endpoint uses TLS. With a CA, clients are asked for theirs.
     wire::TlsFiles tls;
     bool require_client_certificate = true;
-    bool identify_unix_peers = false;
     // Asked when a stream starts and for each of its messages. Returns the user's name, or the
     // error that ends the stream.
     std::function<absl::StatusOr<std::string_view>(const Peer&, const std::string& path)>
@@ -122,6 +122,7 @@ class GrpcTransport final : public Transport {
     GrpcTransport& transport_;
   };
 
+  void Adopt(fs::UniqueFd connection);  // on the listener's thread
   void Register(GrpcService& service, int path);
   GrpcCall* NewCall();
   void Recycle(GrpcCall* call);
@@ -136,7 +137,10 @@ class GrpcTransport final : public Transport {
   std::vector<std::unique_ptr<StreamService>> streams_;
   std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   std::unique_ptr<grpc::Server> server_;
-  std::unique_ptr<UnixListener> unix_listener_;  // with identify_unix_peers
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  mutable absl::Mutex peers_mutex_;
+  std::unordered_map<int64_t, Peer> local_peers_ ABSL_GUARDED_BY(peers_mutex_);  // by descriptor
+  Listener listener_;
   std::vector<std::string> endpoints_;
   bool closing_ = false;
   std::atomic<bool> server_down_{false};

@@ -50,6 +50,10 @@ systemctl kill --signal KILL skep-kafka@clicks
 kcat -b "$broker" -t clicks -P <<<'{"n": 2}'
 wait_for "$(clicks 3)"
 
+echo "== the port admits the socket's group, and nobody else"
+as ann skepctl -e 127.0.0.1:7083 status >/dev/null
+as stranger skepctl -e 127.0.0.1:7083 status && false
+
 echo "== authentication"
 skepctl token create bot --role reader >/tmp/token
 printf '[auth]\nenabled = true\ntoken_file = "/etc/skep/tokens"\nwriters = ["ann"]\n' >>/etc/skep/conf.d/local.toml

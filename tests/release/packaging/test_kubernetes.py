@@ -7,7 +7,7 @@ import kubernetes_validate
 import yaml
 from bare_root import SOURCE, succeed
 
-from tests.support.launcher import SKEPD
+from tests.support.launcher import SKEPD, run
 
 
 class Manifests(unittest.TestCase):
@@ -20,6 +20,8 @@ class Manifests(unittest.TestCase):
             daemon, _ = [one for one in objects if one["kind"] == "StatefulSet"]
             self.assertEqual((daemon["spec"]["replicas"], len(settings["SKEP_ENDPOINT"].split(","))), (daemons, daemons))
             with tempfile.TemporaryDirectory() as root, tempfile.TemporaryDirectory() as store:
-                succeed(SKEPD, "--check-config", "--warehouse.roots", root, "--store.path", f"{store}/skep.db", env=settings)
+                check = (SKEPD, "--check-config", "--warehouse.roots", root, "--store.path", f"{store}/skep.db")
+                self.assertIn("auth.trusted", run(check, env=settings).stderr)
+                succeed(*check, env=settings | {"SKEP_AUTH_TRUSTED": "10.244.0.0/16"})
             daemon["spec"]["replica"] = 1
             self.assertRaises(kubernetes_validate.ValidationError, kubernetes_validate.validate, daemon, "1.34", strict=True)

@@ -55,7 +55,7 @@ class Group(Cluster):
 
     def settings(self, store):
         return super().settings(store) | {"server.listen": f"0.0.0.0:{PORT}", "store.url": self.url, "store.lease": "1s",
-                                          "txn.timeout": "2s", "server.name": store.name}
+                                          "txn.timeout": "2s", "server.name": store.name, "auth.trusted": "10.83.0.0/24"}
 
     def start_daemon(self):
         """Starts those that are not running."""

@@ -135,7 +135,7 @@ class Roles(SecureDaemonTest):
         del event["time"], event["peer"]
         self.assertEqual(event, {"action": "AbortTransactions", "user": "operator", "role": "operator",
                                  "authentication": "token", "target": f"txn_ids={txn}", "outcome": "OK", "message": "",
-                                 "proxy": "", "refusals_omitted": event["refusals_omitted"]})
+                                 "proxy": "", "changes": "", "refusals_omitted": event["refusals_omitted"]})
 
     def test_the_transaction_of_a_compaction_belongs_to_nobody(self):
         table = self.create("k int")

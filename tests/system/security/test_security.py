@@ -100,7 +100,9 @@ class OptionalCertificates(Tls):
         self.write_config("mistake = 1")
         self.reload()
         url = re.findall(r"monitor.ready url=(\S+)", (self.home / "log").read_text())[0]
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/metrics") as reply:
+        token = {"Authorization": "Bearer " + (self.home / "reader.token").read_text().strip()}
+        request = urllib.request.Request(f"{url}/metrics", headers=token)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
             lines = reply.read().decode().splitlines()
         metrics = {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
         self.assertEqual(metrics["skep_config_reload_failed"], 1)
@@ -245,9 +247,3 @@ class Configuration(SecurityTest):
     def test_an_unknown_group_is_warned_of(self):
         done = self.check("--auth.enabled", "true", "--auth.writers", "@root,@no-such-group")
         self.assertEqual((done.returncode, re.findall(r"unknown_group group=(\S+)", done.stderr)), (0, ["no-such-group"]))
-
-    def test_an_open_endpoint_is_warned_of(self):
-        # The socket cannot be created, so the daemon stops before it listens anywhere.
-        done = run([SKEPD, "--store.path", self.home / "other.db", "--store.reserve", "1MiB",
-                    "--server.listen", f"0.0.0.0:0,unix:{self.home}/missing/socket"])
-        self.assertRegex(done.stderr, "warn .*endpoint=0.0.0.0:0 .*NO TLS AND NO AUTHENTICATION")

@@ -31,7 +31,8 @@ class Roles(EndpointTest):
         if name:
             context.load_cert_chain(self.home / f"{name}.crt", self.home / f"{name}.key")
         client = self.connect(TSSLSocket("127.0.0.1", self.port(), ssl_context=context, validate_callback=lambda *_: None))
-        client.set_ugi("root", [])
+        if name:
+            client.set_ugi("root", [])
         return client
 
     def test_the_certificate_decides_and_set_ugi_does_not(self):

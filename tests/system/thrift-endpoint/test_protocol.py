@@ -6,6 +6,7 @@ import socket
 import struct
 import threading
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
@@ -297,11 +298,27 @@ class Limits(EndpointTest):
         for make, within, beyond in ((nested, 20, 100_000), (strings, 1000, 1100), (groups, 100_000, 100_001)):
             with self.subTest(make.__name__):
                 self.assertEqual(self.exchange(make(within))[:4], b"\x80\x01\0\2")
-                self.assertEqual(self.exchange(make(beyond)), b"")
-        for request in (message(b"add_partitions", b"\x0f\0\1\x0c\x01\0\0\0"), b"GET / HTTP/1.1\r\n\r\n",
+                self.assertIn(self.exchange(make(beyond))[:4], (b"", b"\x80\x01\0\3"))  # a reset may overtake the exception
+        self.assertEqual((self.home / "log").read_text().count("thrift.request_refused"), 3)
+        for request in (message(b"add_partitions", b"\x0f\0\1\x0c\x01\0\0\0"),
+                        message(b"add_partitions", b"\x0f\0\1\x0c" + struct.pack(">i", 5000) + bytes(5000)),
                         message(b"get_database", b"\x0b\0\1\x7f\xff\xff\xff")):
-            self.assertEqual(self.exchange(request), b"")
+            self.assertIn(b"a request may have 1048576 bytes", self.exchange(request))
+        self.assertEqual(self.exchange(b"GET / HTTP/1.1\r\n\r\n"), b"")
         self.assertEqual(self.connect().get_all_databases(), ["default"])
+
+    def test_lengths_without_their_bytes_take_no_memory(self):
+        def peak():
+            return int(Path(f"/proc/{self.daemon.pid}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10
+
+        before = peak()
+        for request in (message(b"get_database", b"\x0b\0\1" + struct.pack(">i", 1_000_000)),
+                        message(b"add_partitions", b"\x0f\0\1\x0c" + struct.pack(">i", 100_000)),
+                        struct.pack(">Ii", 0x80010001, 1_000_000)):
+            for _ in range(60):
+                self.enterContext(socket.create_connection(("127.0.0.1", self.port()))).sendall(request)
+        self.assertEqual(self.connect().get_all_databases(), ["default"])
+        self.assertLess(peak() - before, 50)
 
     def test_a_port_in_use_and_unsafe_settings_stop_the_start(self):
         for code, options in ((69, ("--thrift.listen", str(self.port()))),

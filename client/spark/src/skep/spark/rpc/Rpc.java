@@ -18,6 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,6 +38,7 @@ final class Rpc {
 
   private static final Metadata.Key<String> RELEASE_KEY =
       Metadata.Key.of("skep-release", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<byte[]> USER_KEY = Metadata.Key.of("skep-user-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Metadata.Key<byte[]> DETAILS =
       Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Map<Descriptors.Descriptor, String> METHODS = Stream.of(
@@ -58,6 +60,7 @@ final class Rpc {
         .setFullMethodName(METHODS.get(request.getDescriptorForType()) + ".checked")
         .build();
     headers.put(RELEASE_KEY, RELEASE);
+    headers.put(USER_KEY, System.getProperty("user.name").getBytes(StandardCharsets.UTF_8));
     Channel withHeaders = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     return ClientCalls.blockingUnaryCall(withHeaders, method, options, request);
   }
