@@ -37,6 +37,15 @@ struct FileInfo {
   bool is_implied = false;  // a directory that was found only by the objects below it
 };
 
+// Who may use a file or directory. Users and groups are numbers locally, and names on HDFS.
+struct Permissions {
+  std::string owner = {};
+  std::string group = {};
+  int mode = 0777;       // with an ACL, the group's bits are its mask
+  std::string acl = {};  // what the mode does not say, in the storage's own form
+  int acl_floor = 07;    // the rwx bits that the ACL gives to each of its users and groups
+};
+
 // What the storage at a path can do. It is always safe to assume none of these.
 struct Capabilities {
   bool exclusive_create = false;  // of two writers that create one name, only one succeeds
@@ -145,6 +154,15 @@ class FileSystem {
   // The name of the user who owns the path. UNIMPLEMENTED without Capabilities::permissions.
   virtual absl::StatusOr<std::string> Owner(const std::string& path) {
     return absl::UnimplementedError("this filesystem records no owner of " + path);
+  }
+  // Both follow links, and are UNIMPLEMENTED without Capabilities::permissions.
+  virtual absl::StatusOr<Permissions> GetPermissions(const std::string& path) {
+    return absl::UnimplementedError("this filesystem records no permissions of " + path);
+  }
+  // Replaces all ACLs. Only a superuser changes the owner, to itself if none is given. An empty
+  // group stays as it is.
+  virtual absl::Status SetPermissions(const std::string& path, const Permissions& /*wanted*/) {
+    return GetPermissions(path).status();
   }
   virtual absl::Status SyncDirectory(const std::string& dir) = 0;
   // The path with links resolved, for the check against warehouse roots.

@@ -110,6 +110,16 @@ absl::StatusOr<std::string> ForwardingFileSystem::Owner(const std::string& path)
   return Forward(&FileSystem::Owner, path);
 }
 
+absl::StatusOr<Permissions> ForwardingFileSystem::GetPermissions(const std::string& path) {
+  return Forward(&FileSystem::GetPermissions, path);
+}
+
+absl::Status ForwardingFileSystem::SetPermissions(const std::string& path,
+                                                  const Permissions& wanted) {
+  SKEP_ASSIGN_OR_RETURN(const Route route, RouteOf(path));
+  return route.fs->SetPermissions(route.path, wanted);
+}
+
 absl::Status ForwardingFileSystem::SyncDirectory(const std::string& dir) {
   return Forward(&FileSystem::SyncDirectory, dir);
 }

@@ -41,6 +41,8 @@ class ForwardingFileSystem : public FileSystem {
   absl::Status RemoveTree(const std::string& path) override;
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Owner(const std::string& path) override;
+  absl::StatusOr<Permissions> GetPermissions(const std::string& path) override;
+  absl::Status SetPermissions(const std::string& path, const Permissions& wanted) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
 

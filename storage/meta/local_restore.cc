@@ -155,7 +155,7 @@ class LocalRestore final : public StagedRestore {
   const std::string name_ = fs::BaseName(path_);
   const std::string directory_ = fs::ParentPath(path_);
   const std::string work_ = path_ + "-restore.new";
-  fs::PosixFileSystem fs_{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs_{fs::NewFileAccess::kPrivate};
 };
 
 }  // namespace

@@ -48,7 +48,7 @@ absl::StatusOr<std::unique_ptr<MetaStore>> OpenStore(const LogStoreOptions& opti
 absl::StatusOr<std::vector<std::string>> CheckStore(const LogStoreOptions& options,
                                                     SqliteStore::Depth depth) {
   const std::string& path = options.tables.path;
-  fs::PosixFileSystem system_fs;
+  fs::PosixFileSystem system_fs(fs::NewFileAccess::kPrivate);
   fs::FileSystem& fs = options.fs != nullptr ? *options.fs : system_fs;
   if (absl::IsNotFound(fs.Stat(path).status())) {
     return MakeError(ErrorReason::kStorageUnwritable,

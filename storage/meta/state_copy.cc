@@ -106,7 +106,7 @@ absl::Status WriteStoreFile(const SqliteOptions& options, const StateCopy& copy)
 absl::StatusOr<Backup> BackUpState(SqliteOptions options,
                                    const StateCopy& copy,
                                    const BackupRequest& request) {
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   const std::string name = fs::BaseName(options.path);
   const std::string work = fs::JoinPath(
       request.directory, fmt::format("{}.{:x}.new", name, SystemRandom().NextUint64()));
@@ -129,7 +129,7 @@ absl::StatusOr<LoadedStore> LoadStoreFile(LogStoreOptions options,
   SKEP_RETURN_IF_ERROR(findings.status());
   if (!findings->empty())
     return MakeError(ErrorReason::kCorruptStore, damaged + " (" + findings->front() + ")");
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   SKEP_ASSIGN_OR_RETURN(RecoveredTables opened, OpenTablesAfterLog(fs, options.tables));
   LoadedStore loaded{.store = std::move(opened.tables)};
   SKEP_ASSIGN_OR_RETURN(loaded.copy.state, loaded.store->Load());
@@ -140,7 +140,7 @@ absl::StatusOr<LoadedStore> LoadStoreFile(LogStoreOptions options,
 absl::StatusOr<LoadedStore> LoadBackup(const LogStoreOptions& options,
                                        const std::string& backup,
                                        const std::string& work) {
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   const std::string copy = fs::JoinPath(work, fs::BaseName(options.tables.path));
   SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(work));

@@ -82,8 +82,8 @@ def open_warehouse(directory: str | os.PathLike[str], **options: Any) -> "Sessio
     A copy of a closed directory is independent of its original. It is refused if its settings or its transactional tables
     would make the two share another directory. What Skep has stored about places inside the directory follows a copy or a move.
 
-    A directory that you may not write can be read, unless a writer has it open. `skep-store` is private at first, so run
-    `chmod -R a+rX` on it before you share it.
+    A directory that you may not write can be read, unless a writer has it open. `skep-store` is private, and each writer
+    makes it so again. Run `chmod -R a+rX` on it before you share it.
     """
     warehouse = LocalWarehouse(directory)
     try:

@@ -134,7 +134,7 @@ class LocalProcess {
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_adddup2(&files, lock.get(), STDIN_FILENO);
     posix_spawn_file_actions_addopen(
-        &files, STDOUT_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0666);
+        &files, STDOUT_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0640);
     posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
     const int failure =
         posix_spawn(nullptr, arguments[0], &files, nullptr, arguments.data(), variables.data());

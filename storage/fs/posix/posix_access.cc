@@ -7,11 +7,15 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <string_view>
 #include <system_error>
 #include <thread>
 
+#include <linux/posix_acl.h>
+
 #include "storage/base/log.h"
+#include "storage/base/text.h"
 #include "storage/fs/file_system.h"
 #include "storage/fs/posix/posix_retry.h"
 #include "storage/fs/unique_fd.h"
@@ -128,6 +132,39 @@ void InheritParentAccess(const PathAt& path) {
   if (needs_chmod && ::fchmod(fd.get(), mode) != 0) {
     WarnNotInherited(path, errno, "check that the table's users can access it");
   }
+}
+
+Permissions PermissionsOf(const std::string& path, const struct stat& info) {
+  Permissions found{std::to_string(info.st_uid),
+                    std::to_string(info.st_gid),
+                    static_cast<int>(info.st_mode & ALLPERMS)};
+  std::string& acl = found.acl;
+  acl.resize(std::max<ssize_t>(0, ::getxattr(path.c_str(), kAccessAcl, nullptr, 0)));
+  if (!acl.empty()) ::getxattr(path.c_str(), kAccessAcl, acl.data(), acl.size());
+  // After a header, each entry has a tag, its bits and an id, in 2, 2 and 4 little-endian bytes.
+  for (size_t at = 4; at + 8 <= acl.size(); at += 8) {
+    if ((acl[at] & (ACL_USER_OBJ | ACL_MASK | ACL_OTHER)) != 0) {
+      acl[at + 2] = acl[at] == ACL_USER_OBJ ? 07 : 0;  // the mode has these
+    } else {
+      found.acl_floor &= acl[at + 2];
+    }
+  }
+  return found;
+}
+
+int ApplyPermissions(const UniqueFd& fd, const Permissions& wanted) {
+  const uid_t owner = ::geteuid() == 0 ? ParseInt64(wanted.owner).value_or(0) : kKeepOwner;
+  if (::fchown(fd.get(), owner, ParseInt64(wanted.group).value_or(-1)) != 0) return errno;
+  for (const char* name : {kDefaultAcl, kAccessAcl}) {
+    if (::fgetxattr(fd.get(), name, nullptr, 0) > 0 && ::fremovexattr(fd.get(), name) != 0)
+      return errno;
+  }
+  const std::string& acl = wanted.acl;
+  if (!acl.empty() && ::fsetxattr(fd.get(), kAccessAcl, acl.data(), acl.size(), 0) != 0)
+    return errno;
+  // systemd's RestrictSUIDSGID refuses the first.
+  if (::fchmod(fd.get(), wanted.mode) == 0) return 0;
+  return ::fchmod(fd.get(), wanted.mode & ~S_ISGID) == 0 ? 0 : errno;
 }
 
 }  // namespace skep::fs

@@ -3,6 +3,9 @@
 // Gives new files and directories the permissions of the directory they are created in, so that
 // everyone who can use a table can also use what another user adds to it.
 
+#include <sys/stat.h>
+
+#include "storage/fs/file_system.h"
 #include "storage/fs/posix/path_at.h"
 
 namespace skep::fs {
@@ -20,5 +23,9 @@ int MakeDirectoryLikeParent(const PathAt& path);
 //
 // Some filesystems have no Unix permissions, so a failure is logged and is not an error.
 void InheritParentAccess(const PathAt& path);
+
+// For FileSystem::GetPermissions and SetPermissions. The second returns 0 or an errno.
+Permissions PermissionsOf(const std::string& path, const struct stat& info);
+int ApplyPermissions(const UniqueFd& fd, const Permissions& wanted);
 
 }  // namespace skep::fs

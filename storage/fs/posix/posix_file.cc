@@ -191,8 +191,9 @@ absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenPosixFileForRead(UniqueFd 
 }
 
 absl::StatusOr<std::unique_ptr<WritableFile>> CreatePosixFile(PathAt entry, NewFileAccess access) {
+  const mode_t mode = access == NewFileAccess::kPrivate ? 0640 : 0666;
   UniqueFd fd(RetryOnEintr([&] {
-    return ::openat(entry.fd(), entry.name(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    return ::openat(entry.fd(), entry.name(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   }));
   if (!fd.is_open()) return PosixError(errno, "create", entry.path(), Access::kWrite);
   if (access == NewFileAccess::kInherit) InheritParentAccess(entry);

@@ -118,7 +118,8 @@ absl::Status PosixFileSystem::CreateDirectories(const std::string& dir) {
   int error = 0;
   if (access_ == NewFileAccess::kInherit) {
     error = MakeDirectoryLikeParent(entry);
-  } else if (::mkdirat(entry.fd(), entry.name(), 0770) != 0) {  // backups hold tokens
+  } else if (::mkdirat(entry.fd(), entry.name(), access_ == NewFileAccess::kUmask ? 0777 : 0770) !=
+             0) {
     error = errno;
   }
   // Somebody else may make it at the same moment: that is as good.
@@ -168,6 +169,20 @@ absl::Status PosixFileSystem::SyncDirectory(const std::string& dir) {
 absl::StatusOr<std::string> PosixFileSystem::Owner(const std::string& path) {
   SKEP_ASSIGN_OR_RETURN(const auto info, StatPath(confinement_, path, "stat", Access::kRead));
   return UserName(info.st_uid);
+}
+
+absl::StatusOr<Permissions> PosixFileSystem::GetPermissions(const std::string& path) {
+  SKEP_ASSIGN_OR_RETURN(const auto info, StatPath(confinement_, path, "stat", Access::kRead));
+  return PermissionsOf(path, info);
+}
+
+absl::Status PosixFileSystem::SetPermissions(const std::string& path, const Permissions& wanted) {
+  constexpr std::string_view kDoing = "change the permissions of";
+  SKEP_ASSIGN_OR_RETURN(
+      const UniqueFd fd,
+      OpenPath(confinement_, path, O_RDONLY | O_NONBLOCK, kDoing, Access::kWrite));
+  const int error = ApplyPermissions(fd, wanted);
+  return error == 0 ? absl::OkStatus() : PosixError(error, kDoing, path, Access::kWrite);
 }
 
 absl::StatusOr<std::string> PosixFileSystem::Canonical(const std::string& path) {

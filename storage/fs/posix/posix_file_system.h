@@ -9,7 +9,8 @@ class Confinement;
 // What decides the permissions of new files and directories.
 enum class NewFileAccess {
   kInherit,  // the parent directory (posix_access.h): for tables, which several users share
-  kUmask,    // the process's umask: for private files
+  kUmask,    // the process's umask: for output that is no table
+  kPrivate,  // the umask, but nothing for others: for the store and its copies
 };
 
 // The local or mounted filesystem. Immutable, thread-safe.
@@ -30,6 +31,8 @@ class PosixFileSystem final : public FileSystem {
   absl::Status RemoveTree(const std::string& path) override;
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Owner(const std::string& path) override;
+  absl::StatusOr<Permissions> GetPermissions(const std::string& path) override;
+  absl::Status SetPermissions(const std::string& path, const Permissions& wanted) override;
   absl::Status SyncDirectory(const std::string& dir) override;
   absl::StatusOr<std::string> Canonical(const std::string& path) override;
 

@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/copy_file.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/meta/sqlite/backup.h"
 #include "storage/model/errors.h"
 
@@ -34,10 +35,14 @@ absl::Status UploadBackup(fs::FileSystem& fs, const std::string& from, const std
   const std::string directory = fs::ParentPath(to);
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(directory));
   if (fs.WritesAtomically(to)) return fs::CopyFile(fs, from, to);
-  const std::string temporary = fs::JoinPath(directory, "backup.new");
-  SKEP_RETURN_IF_ERROR(fs.RemoveFile(temporary));
+  // The file gets its mode from the directory in which it is created.
+  const std::string work = fs::JoinPath(directory, "backup.new");
+  const std::string temporary = fs::JoinPath(work, "backup.new");
+  SKEP_RETURN_IF_ERROR(fs.RemoveTree(work));
+  SKEP_RETURN_IF_ERROR(fs::CreatePrivateDirectory(fs, work));
   SKEP_RETURN_IF_ERROR(fs::CopyFile(fs, from, temporary));
-  return fs.RenameNoReplace(temporary, to);
+  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(temporary, to));
+  return fs.RemoveTree(work);
 }
 
 // Backups are named after the store's path, which a new store inherits from a lost one. Only the
@@ -77,6 +82,8 @@ bool ArchiveWriter::HasOutgrownBase() const {
 }
 
 absl::StatusOr<std::optional<Timestamp>> ArchiveWriter::Inspect() {
+  for (const std::string& prefix : {fs::BaseName(store_.path) + ".", fs::BaseName(archive_)})
+    CloseToOthers(fs_, directory_, prefix);
   SKEP_ASSIGN_OR_RETURN(const Timestamp newest, LastBackupTime(fs_, store_.path, directory_));
   if (newest != Timestamp()) return std::optional(newest);
   const absl::Status archive = fs_.Stat(archive_).status();
@@ -177,7 +184,7 @@ absl::Status ArchiveWriter::BeginGeneration(std::optional<Backup> backup,
                                         earlier.empty() ? 0 : earlier.back().number + 1);
   generation.path = fs::JoinPath(archive_, std::to_string(generation.number));
   SKEP_RETURN_IF_ERROR(fence());
-  SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(generation.path));
+  SKEP_RETURN_IF_ERROR(fs::CreatePrivateDirectory(fs_, generation.path));
   request.directory = generation.path;
   const absl::StatusOr<Backup> base = backup ? *std::move(backup) : WriteBackup(request);
   if (!base.ok()) {

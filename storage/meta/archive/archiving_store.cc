@@ -282,7 +282,7 @@ class ArchivingStore::Archiver {
 
   const Options options_;
   Clock& clock_;
-  fs::PosixFileSystem local_{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem local_{fs::NewFileAccess::kPrivate};
   const ArchiveWriter::Store store_;
   std::atomic<bool> backing_up_ = false;
   absl::Notification finished_;

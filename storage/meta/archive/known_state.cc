@@ -11,6 +11,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/copy_file.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/meta/archive/archive_files.h"
 #include "storage/meta/check_store.h"
 #include "storage/meta/state_copy.h"
@@ -251,7 +252,7 @@ absl::StatusOr<StateCopy> UnpackBackup(const RestoreSources& sources,
   if (fs::IsUri(path)) {
     local = fs::JoinPath(work, fs::BaseName(path));
     SKEP_RETURN_IF_ERROR(sources.fs.RemoveTree(work));
-    SKEP_RETURN_IF_ERROR(sources.fs.CreateDirectories(work));
+    SKEP_RETURN_IF_ERROR(fs::CreatePrivateDirectory(sources.fs, work));
     SKEP_RETURN_IF_ERROR(fs::CopyFile(sources.fs, path, local));
   }
   absl::StatusOr<LoadedStore> loaded =

@@ -28,7 +28,7 @@ LogStore::LogStore(const LogStoreOptions& options, std::unique_ptr<SqliteStore> 
       executor_(options.executor) {}
 
 absl::StatusOr<std::unique_ptr<LogStore>> LogStore::Open(const LogStoreOptions& options) {
-  fs::PosixFileSystem system_fs;
+  fs::PosixFileSystem system_fs(fs::NewFileAccess::kPrivate);
   fs::FileSystem& fs = options.fs != nullptr ? *options.fs : system_fs;
   SKEP_ASSIGN_OR_RETURN(RecoveredTables recovered, OpenTablesAfterLog(fs, options.tables));
   SegmentLog::Options segments;

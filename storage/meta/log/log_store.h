@@ -89,7 +89,7 @@ class LogStore final : public MetaStore {
   const LogStoreOptions options_;
   SystemClock system_clock_;
   SystemRandom system_random_;
-  fs::PosixFileSystem system_fs_{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem system_fs_{fs::NewFileAccess::kPrivate};
   fs::PosixInPlaceFiles system_files_;
   Clock& clock_;
 

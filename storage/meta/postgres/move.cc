@@ -119,7 +119,7 @@ absl::Status CheckMayLeave(const Head& head,
 
 absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
   const std::string& path = options.local.tables.path;
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
   if (fs.Stat(RestoreReportPath(path)).ok() || fs.Stat(RestoreMarkerPath(path)).ok())
     return RestoreUnreviewed();
@@ -139,7 +139,7 @@ absl::StatusOr<std::string> MoveToPostgres(const Options& options) {
 absl::StatusOr<std::string> MoveToSqlite(const Options& options, const std::string& host) {
   const std::string& path = options.local.tables.path;
   const std::string destination = host + ":" + path;
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   SKEP_RETURN_IF_ERROR(CheckDataDirectory(path));
   SKEP_RETURN_IF_ERROR(CheckDataDirectoryOwner(path));
   SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<IdleStore> store, IdleStore::Open(options));

@@ -12,6 +12,7 @@
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/permissions.h"
 #include "storage/fs/posix/posix_file_system.h"
 #include "storage/fs/posix/posix_in_place_file.h"
 #include "storage/meta/sqlite/column_io.h"
@@ -137,6 +138,7 @@ std::string CompactTime(Timestamp time) {
 
 absl::Status CopyTables(fs::FileSystem& fs, Database& db, const std::string& copy) {
   SKEP_RETURN_IF_ERROR(RemoveCopy(fs, copy));
+  SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, copy, ""));  // SQLite would give it mode 644
   SKEP_ASSIGN_OR_RETURN(Statement vacuum, db.Prepare("VACUUM INTO ?1"));
   ColumnBinder bind(vacuum.get());
   bind.Bind(copy);
@@ -152,7 +154,7 @@ absl::StatusOr<Backup> BackUpStore(const std::string& store_path, const BackupRe
   static std::mutex running;
   const std::unique_lock lock(running, std::try_to_lock);
   if (!lock) return MakeError(ErrorReason::kStoreBusy, "another backup is running");
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   if (const absl::Status status = fs.CreateDirectories(options.directory); !status.ok()) {
     return MakeError(ErrorReason::kStorageUnwritable,
                      MessageOf(status) + "; check backup.directory",
@@ -182,6 +184,15 @@ void RemoveOldBackups(fs::FileSystem& fs,
     status = fs.RemoveFile(others[i]);
   if (!status.ok())
     Log(LogLevel::kWarn, "store.backup_cleanup_failed", {{"error", MessageOf(status)}});
+}
+
+void CloseToOthers(fs::FileSystem& fs, const std::string& directory, const std::string& prefix) {
+  for (const fs::DirEntry& entry : fs.List(directory).value_or(std::vector<fs::DirEntry>())) {
+    if (!entry.name.starts_with(prefix)) continue;
+    const absl::Status status = fs::RemoveModeBits(fs, fs::JoinPath(directory, entry.name), 07);
+    if (!fs::IgnoreNotFound(status).ok())
+      Log(LogLevel::kWarn, "store.not_private", {{"error", MessageOf(status)}});
+  }
 }
 
 absl::StatusOr<Timestamp> LastBackupTime(fs::FileSystem& fs,

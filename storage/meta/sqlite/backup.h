@@ -34,6 +34,10 @@ void RemoveOldBackups(fs::FileSystem& fs,
                       const BackupRequest& options,
                       const std::string& newest);
 
+// Takes other users' permissions from the entries whose names begin with `prefix`, which earlier
+// releases left to the umask. SQLite must not have them open. A failure is logged.
+void CloseToOthers(fs::FileSystem& fs, const std::string& directory, const std::string& prefix);
+
 // The time of the newest backup in `directory`, or the epoch if there is none.
 absl::StatusOr<Timestamp> LastBackupTime(fs::FileSystem& fs,
                                          const std::string& store_path,

@@ -72,6 +72,8 @@ absl::Status CreateStoreIfAbsent(fs::FileSystem& fs,
   for (const char* suffix : {"", "-journal", "-wal", "-shm"}) {
     SKEP_RETURN_IF_ERROR(fs.RemoveFile(making.path + suffix));
   }
+  // SQLite would give it mode 644, which its journal and its write-ahead log then copy.
+  SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, making.path, ""));
   {
     SKEP_ASSIGN_OR_RETURN(const std::unique_ptr<Database> db, Database::Open(making));
     SKEP_RETURN_IF_ERROR(Migrate(*db, MigrationSteps(), migrate));

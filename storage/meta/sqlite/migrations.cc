@@ -127,7 +127,7 @@ absl::Status CopyLogFiles(fs::FileSystem& fs,
 // The tables get their final name last, so a backup that exists is complete.
 absl::Status CopyBefore(Database& db, int64_t version, Timestamp now) {
   // The copy is SQLite's own work, so it lies where the system's files do.
-  fs::PosixFileSystem fs{fs::NewFileAccess::kUmask};
+  fs::PosixFileSystem fs{fs::NewFileAccess::kPrivate};
   const std::string stem = fmt::format("{}.v{}-{}", db.path(), version, CompactTime(now));
   std::string copy = stem + ".backup";
   for (int n = 2; fs.Stat(copy).ok(); ++n) copy = fmt::format("{}-{}.backup", stem, n);

@@ -9,6 +9,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/posix/posix_file_system.h"
 #include "storage/fs/posix/posix_in_place_file.h"
+#include "storage/meta/sqlite/backup.h"
 #include "storage/meta/sqlite/create_store.h"
 #include "storage/meta/sqlite/file_care.h"
 #include "storage/meta/sqlite/migrations.h"
@@ -65,7 +66,7 @@ absl::StatusOr<LockFile> SqliteStore::Lock(const SqliteOptions& options) {
 
 absl::StatusOr<std::unique_ptr<SqliteStore>> SqliteStore::OpenLocked(const SqliteOptions& options,
                                                                      LockFile lock) {
-  fs::PosixFileSystem system_fs;
+  fs::PosixFileSystem system_fs(fs::NewFileAccess::kPrivate);
   fs::PosixInPlaceFiles system_files;
   fs::FileSystem& fs = options.fs != nullptr ? *options.fs : system_fs;
   fs::InPlaceFiles& files =
@@ -79,6 +80,7 @@ absl::StatusOr<std::unique_ptr<SqliteStore>> SqliteStore::OpenLocked(const Sqlit
   migrate.auto_migrate = options.auto_migrate;
   migrate.now = options.now;
   migrate.program = options.program;
+  CloseToOthers(system_fs, DirectoryOf(options.path), fs::BaseName(options.path));
   SKEP_RETURN_IF_ERROR(CreateStoreIfAbsent(fs, files, database, migrate));
   // Nobody else writes now, and SQLite has nothing open yet: what it is about to read of the log
   // becomes truly durable before anything is built on it.

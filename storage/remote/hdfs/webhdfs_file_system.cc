@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/remote/hdfs/webhdfs_client.h"
@@ -47,6 +48,37 @@ class WebHdfs final : public RemoteFileSystem {
   absl::StatusOr<std::string> Owner(const std::string& path) override {
     SKEP_ASSIGN_OR_RETURN(HdfsStatus status, GetStatus({"stat", path}));
     return std::move(status.owner);
+  }
+
+  // The ACL includes the default entries, because only those reach new files.
+  absl::StatusOr<Permissions> GetPermissions(const std::string& path) override {
+    SKEP_ASSIGN_OR_RETURN(const HdfsStatus status, GetStatus({"stat", path}));
+    Permissions found{status.owner, status.group, status.mode};
+    if (!status.has_acl) return found;
+    SKEP_ASSIGN_OR_RETURN(const auto entries, Get({"stat", path}, "op=GETACLSTATUS", ParseHdfsAcl));
+    found.acl = JoinText(entries, ",");
+    for (const std::string& entry : entries) {
+      if (entry.starts_with("default:")) continue;
+      const std::string bits = entry.substr(entry.rfind(':') + 1);
+      found.acl_floor &= (bits.starts_with('r') ? 06 : 0) | (bits.ends_with('x') ? 01 : 0);
+    }
+    return found;
+  }
+
+  absl::Status SetPermissions(const std::string& path, const Permissions& wanted) override {
+    const Operation operation{"change the permissions of", path, Access::kWrite};
+    const auto put = [&](const std::string& query) {
+      return client_.Call({.operation = operation, .method = "PUT", .query = query}).status();
+    };
+    SKEP_ASSIGN_OR_RETURN(const HdfsStatus status, GetStatus(operation));
+    if (!wanted.group.empty() && wanted.group != status.group)
+      SKEP_RETURN_IF_ERROR(put("op=SETOWNER&group=" + UrlEncode(wanted.group)));
+    if (status.has_acl) SKEP_RETURN_IF_ERROR(put("op=REMOVEACL"));
+    if (!wanted.acl.empty())
+      SKEP_RETURN_IF_ERROR(put("op=MODIFYACLENTRIES&aclspec=" + UrlEncode(wanted.acl)));
+    if (!wanted.owner.empty() && wanted.owner != status.owner)
+      put("op=SETOWNER&owner=" + UrlEncode(wanted.owner)).IgnoreError();  // needs a superuser
+    return put(fmt::format("op=SETPERMISSION&permission={:o}", wanted.mode & 01777));
   }
 
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(const std::string& path) override {

@@ -36,7 +36,9 @@ HdfsStatus StatusOf(const json& item) {
                                                            : EntryKind::kOther,
                              .size = CountOf(item.at("length"))},
                     .mode = std::stoi(item.at("permission").get<std::string>(), nullptr, 8) & 07777,
-                    .owner = item.at("owner")};
+                    .owner = item.at("owner"),
+                    .group = item.value("group", ""),
+                    .has_acl = item.value("aclBit", false)};
   if (const json& time = item.at("modificationTime"); time.is_number_unsigned()) {
     status.info.modified = Timestamp(std::chrono::milliseconds(CountOf(time)));
   }
@@ -94,6 +96,12 @@ std::optional<HdfsStatus> ParseHdfsStatus(std::string_view body) {
 
 std::optional<HdfsListing> ParseHdfsListing(std::string_view body) {
   return ParseJson(body, ListingOf);
+}
+
+std::optional<std::vector<std::string>> ParseHdfsAcl(std::string_view body) {
+  return ParseJson<std::vector<std::string>>(body, [](const json& root) {
+    return root.at("AclStatus").at("entries").get<std::vector<std::string>>();
+  });
 }
 
 std::optional<HdfsException> ParseHdfsException(std::string_view body) {

@@ -19,6 +19,8 @@ struct HdfsStatus {
   int mode = 0;
   int64_t id = 0;  // 0 if the server gives none
   std::string owner;
+  std::string group = {};
+  bool has_acl = false;
 };
 
 struct HdfsListing {
@@ -36,6 +38,9 @@ std::optional<HdfsStatus> ParseHdfsStatus(std::string_view body);
 
 // Of LISTSTATUS_BATCH or LISTSTATUS.
 std::optional<HdfsListing> ParseHdfsListing(std::string_view body);
+
+// Of GETACLSTATUS: entries such as "user:etl:r-x" and "default:group::---".
+std::optional<std::vector<std::string>> ParseHdfsAcl(std::string_view body);
 
 // Of any request that failed.
 std::optional<HdfsException> ParseHdfsException(std::string_view body);

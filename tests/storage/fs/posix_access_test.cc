@@ -51,6 +51,11 @@ TEST(PosixAccess, InheritsTheParentsModeWhateverTheUmask) {
 
 TEST(PosixAccess, FollowsTheUmaskOnRequest) {
   ExpectNewModes(NewFileAccess::kUmask, {0027, 0777, 0750, 0640});
+  ExpectNewModes(NewFileAccess::kUmask, {0022, 01777, 0755, 0644});
+}
+
+TEST(PosixAccess, KeepsOthersOutOnRequest) {
+  ExpectNewModes(NewFileAccess::kPrivate, {0022, 0777, 0750, 0640});
 }
 
 TEST(PosixAccess, LeavesAnExistingDirectoryAlone) {

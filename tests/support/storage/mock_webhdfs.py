@@ -20,6 +20,8 @@ class Node:
     data: bytes | None  # None for a directory
     permission: str = "755"
     owner: str = "hive"
+    group: str = "hadoop"
+    acl: tuple[str, ...] = ()
     unreported: int = 0  # bytes that an open writer has flushed, which the NameNode does not know of
     id: int = field(default_factory=lambda: next(file_ids))
     written: float = field(default_factory=time.time)
@@ -27,7 +29,8 @@ class Node:
     def status(self, name: str) -> dict[str, object]:
         return {"pathSuffix": name, "type": "DIRECTORY" if self.data is None else "FILE", "fileId": self.id,
                 "length": len(self.data or b"") - self.unreported, "permission": self.permission,
-                "owner": self.owner, "modificationTime": int(self.written * 1000)}
+                "owner": self.owner, "group": self.group, "aclBit": bool(self.acl),
+                "modificationTime": int(self.written * 1000)}
 
 
 def json_reply(status: int = 200, **fields: object) -> Reply:
@@ -144,7 +147,23 @@ class MockWebHdfs(MockServer):
         return json_reply(boolean=True)
 
     def setowner(self, path: str, request: Request) -> Reply:
-        self.nodes[path].owner = request.query["owner"]
+        node = self.nodes[path]
+        node.owner, node.group = request.query.get("owner", node.owner), request.query.get("group", node.group)
+        return Reply()
+
+    def setpermission(self, path: str, request: Request) -> Reply:
+        self.nodes[path].permission = request.query["permission"]
+        return Reply()
+
+    def getaclstatus(self, path: str, _: Request) -> Reply:
+        return json_reply(AclStatus={"entries": self.nodes[path].acl})
+
+    def modifyaclentries(self, path: str, request: Request) -> Reply:
+        self.nodes[path].acl += tuple(request.query["aclspec"].split(","))
+        return Reply()
+
+    def removeacl(self, path: str, _: Request) -> Reply:
+        self.nodes[path].acl = ()
         return Reply()
 
     def rename(self, path: str, request: Request) -> Reply:

@@ -1,0 +1,145 @@
+#include "storage/fs/permissions.h"
+
+#include <set>
+
+#include "storage/base/parallel.h"
+#include "storage/base/status_macros.h"
+#include "storage/base/text.h"
+#include "storage/fs/location.h"
+#include "storage/fs/posix/posix_file_system.h"
+#include "storage/model/errors.h"
+
+namespace skep::fs {
+namespace {
+
+// The rwx bits that all members of the group are sure to have, and those of all users.
+int MemberBits(const Permissions& one) { return (one.mode >> 3) & one.acl_floor; }
+int CommonBits(const Permissions& one) { return MemberBits(one) & one.mode; }
+bool IsOpenToAll(const Permissions& one) { return (CommonBits(one) & 05) == 05; }
+
+bool AdmitTheSame(const Permissions& a, const Permissions& b) {
+  return a.group == b.group && a.acl == b.acl && (a.mode & 077) == (b.mode & 077);
+}
+
+// Admits nobody whom `a` or `b` keeps out. Of two different groups, neither is left.
+Permissions Intersect(Permissions a, Permissions b) {
+  if (IsOpenToAll(b)) return a;
+  if (IsOpenToAll(a)) {
+    b.mode &= 07700 | (a.group == b.group ? MemberBits(a) : CommonBits(a)) << 3 | CommonBits(a);
+    return b;
+  }
+  if (a.group == b.group && a.acl == b.acl) {
+    a.mode &= 07700 | b.mode;
+    return a;
+  }
+  const int members = a.group == b.group ? MemberBits(a) & MemberBits(b) : 0;
+  return {.owner = a.owner, .group = a.group, .mode = (a.mode & 07700) | members << 3};
+}
+
+// Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
+absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
+                                        const std::vector<std::string>& sources,
+                                        const std::string& target) {
+  if (IsInCloud(target) || !fs.CapabilitiesAt(target).permissions) return Permissions();
+  const std::string place = Locate(fs, target).spelling();
+  std::set<std::string> read, seen;
+  std::vector<std::string> gates;
+  for (const std::string& source : sources) {
+    std::string dir = *read.insert(Locate(fs, source).spelling()).first;
+    for (; !dir.empty() && !HasPathPrefix(place, dir) && seen.insert(dir).second;
+         dir = ParentPath(dir))
+      gates.push_back(dir);
+  }
+  std::vector<absl::StatusOr<Permissions>> found(gates.size());
+  const auto get = [&](size_t i) {
+    found[i] = fs.GetPermissions(gates[i]);
+    return absl::IsUnimplemented(found[i].status()) ? absl::OkStatus()
+                                                    : IgnoreNotFound(found[i].status());
+  };
+  if (!gates.empty()) SKEP_RETURN_IF_ERROR(ParallelFor(RequestLimit(gates[0]), gates.size(), get));
+  Permissions readers;
+  for (size_t i = 0; i < gates.size(); ++i) {
+    Permissions gate = found[i].value_or(Permissions());
+    if (!read.contains(gates[i])) {  // it only has to be searched
+      gate.mode = (gate.mode & 07700) | (gate.mode & 011) * 07;
+      gate.acl_floor = (gate.acl_floor & 01) * 07;
+    }
+    if (IsOpenToAll(gate)) {
+      if (IsOpenToAll(readers) && i == 0) readers = gate;
+      continue;
+    }
+    if (IsUri(gates[i]) != IsUri(place)) gate = {.mode = 0700};  // its users are unknown there
+    if (gate.owner != readers.owner && (read.size() > 1 || MemberBits(gate) == 0))
+      readers.owner.clear();
+    readers = Intersect(readers, gate);
+  }
+  return readers;
+}
+
+// With `may_replace`, permissions that `path` has in common with its parent give way to those of
+// the readers, because the parent still enforces them.
+absl::Status CloseTo(FileSystem& fs,
+                     const std::string& path,
+                     Permissions readers,
+                     bool may_replace) {
+  if (IsOpenToAll(readers)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const Permissions own, fs.GetPermissions(path));
+  // A group that may read goes on writing, as the daemon has to.
+  if (readers.group == own.group && (readers.mode & 050) == 050) readers.mode |= own.mode & 020;
+  Permissions wanted = Intersect(own, readers);
+  if (AdmitTheSame(wanted, own)) return absl::OkStatus();
+  if (may_replace && AdmitTheSame(own, fs.GetPermissions(ParentPath(path)).value_or(Permissions())))
+    wanted = readers;
+  wanted.mode |= own.mode & 02700;
+  if (fs.SetPermissions(path, wanted).ok()) return absl::OkStatus();
+  // The group may be one that this user cannot give.
+  return Annotate(fs.SetPermissions(path, {.mode = own.mode & 0700}),
+                  "the rows would be readable by more users than they are now; run this as the "
+                  "owner of " +
+                      Printable(path) + ", or give that the permissions of their table");
+}
+
+}  // namespace
+
+absl::Status LimitAccess(FileSystem& fs,
+                         const std::string& dir,
+                         const std::vector<std::string>& sources) {
+  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir));
+  if (!IsOpenToAll(readers)) SKEP_RETURN_IF_ERROR(fs.CreateDirectories(dir));
+  return CloseTo(fs, dir, readers, /*may_replace=*/true);
+}
+
+absl::Status CreateOutputDirectory(FileSystem& fs,
+                                   const std::string& dir,
+                                   const std::vector<std::string>& sources) {
+  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir));
+  PosixFileSystem local(NewFileAccess::kUmask);
+  SKEP_RETURN_IF_ERROR((IsUri(dir) ? fs : local).CreateDirectories(dir));
+  return CloseTo(fs, dir, readers, /*may_replace=*/false);
+}
+
+absl::Status RenameKeepingAccess(FileSystem& fs, const std::string& from, const std::string& to) {
+  SKEP_ASSIGN_OR_RETURN(Permissions readers, FindReaders(fs, {from}, to));
+  if (!IsOpenToAll(readers)) {
+    SKEP_ASSIGN_OR_RETURN(const Permissions parent, fs.GetPermissions(ParentPath(to)));
+    if (MemberBits(readers) != 0) readers.owner = fs.GetPermissions(from).value_or(readers).owner;
+    if (!AdmitTheSame(Intersect(parent, readers), parent))
+      SKEP_RETURN_IF_ERROR(CloseTo(fs, from, readers, /*may_replace=*/false));
+  }
+  return fs.RenameNoReplace(from, to);
+}
+
+absl::Status RemoveModeBits(FileSystem& fs, const std::string& path, int bits) {
+  absl::StatusOr<Permissions> own = fs.GetPermissions(path);
+  if (!own.ok()) return absl::IsUnimplemented(own.status()) ? absl::OkStatus() : own.status();
+  if ((own->mode & bits) == 0) return absl::OkStatus();
+  own->mode &= ~bits;
+  return fs.SetPermissions(path, *own);
+}
+
+absl::Status CreatePrivateDirectory(FileSystem& fs, const std::string& dir) {
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(dir));
+  return RemoveModeBits(fs, dir, 07);
+}
+
+}  // namespace skep::fs
