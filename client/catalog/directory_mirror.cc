@@ -14,6 +14,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/move_markers.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -160,6 +161,14 @@ absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
   return absl::OkStatus();
 }
 
+absl::Status DirectoryMirror::CompareAndAsk(const Tree& source, const Tree& copy) {
+  SKEP_RETURN_IF_ERROR(Compare(source, copy));
+  for (const auto& [name, info] : copy) {
+    if (IsFile(info) && !files_.contains(name)) SKEP_RETURN_IF_ERROR(options_.may_discard(name));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status DirectoryMirror::CheckPartOfSource(const Tree& source, const Tree& copy) {
   if (NewestWriteIn(copy) > NewestWriteIn(source)) {
     return CannotMirror(options_.to,
@@ -244,6 +253,7 @@ absl::StatusOr<bool> DirectoryMirror::RemoveDiffering(const Tree& source, Tree& 
     SKEP_RETURN_IF_ERROR(IsFile(copy.at(name)) ? fs_.RemoveFile(path)
                                                : fs_.RemoveEmptyDirectory(path));
     copy.erase(name);
+    limited_.erase(name);
     parents.erase(path);
     parents.insert(fs::ParentPath(path));
   }
@@ -267,6 +277,19 @@ absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Copy(const std::string& n
   }
   SKEP_ASSIGN_OR_RETURN(const fs::FileInfo copied, fs_.Stat(path));
   return File{read.size, read.checksum, info.modified, copied.modified};
+}
+
+// A base or delta inherits its permissions, as it did in the source.
+absl::Status DirectoryMirror::LimitAccess(const Tree& source) {
+  SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs_, options_.to, {options_.from}));
+  for (const auto& [name, info] : source) {
+    if (IsFile(info) || acid::IsAcidDirName(fs::BaseName(name)) || !limited_.insert(name).second)
+      continue;
+    SKEP_RETURN_IF_ERROR(poll_());
+    SKEP_RETURN_IF_ERROR(
+        fs::LimitAccess(fs_, fs::JoinPath(options_.to, name), {fs::JoinPath(options_.from, name)}));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> DirectoryMirror::CopyMissing(const Tree& source, const Tree& copy) {
@@ -312,12 +335,10 @@ absl::StatusOr<bool> DirectoryMirror::Update() {
   if (absl::IsNotFound(copy.status()) && !claimed_) copy = Tree();
   SKEP_RETURN_IF_ERROR(copy.status());
   if (!claimed_) SKEP_RETURN_IF_ERROR(CheckNoLinks(*copy));
-  SKEP_RETURN_IF_ERROR(Compare(source, *copy));
-  for (const auto& [name, info] : *copy) {
-    if (IsFile(info) && !files_.contains(name)) SKEP_RETURN_IF_ERROR(options_.may_discard(name));
-  }
+  SKEP_RETURN_IF_ERROR(CompareAndAsk(source, *copy));
   if (!claimed_) SKEP_RETURN_IF_ERROR(Claim(source, *copy));
   SKEP_ASSIGN_OR_RETURN(const bool removed, RemoveDiffering(source, *copy));
+  SKEP_RETURN_IF_ERROR(LimitAccess(source));
   SKEP_ASSIGN_OR_RETURN(const bool added, CopyMissing(source, *copy));
   return !removed && !added;
 }

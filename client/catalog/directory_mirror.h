@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -72,7 +73,10 @@ class DirectoryMirror {
   absl::Status CheckPartOfSource(const Tree& source, const Tree& copy);
   // Brings `files_` up to date: it gets the files that are equal in both trees.
   absl::Status Compare(const Tree& source, const Tree& copy);
+  // Also asks whether the other files may be discarded.
+  absl::Status CompareAndAsk(const Tree& source, const Tree& copy);
   absl::StatusOr<bool> RemoveDiffering(const Tree& source, Tree& copy);
+  absl::Status LimitAccess(const Tree& source);
   absl::StatusOr<bool> CopyMissing(const Tree& source, const Tree& copy);
   absl::StatusOr<File> Read(const std::string& path) const;
   absl::StatusOr<File> Copy(const std::string& name, const fs::FileInfo& info) const;
@@ -84,6 +88,7 @@ class DirectoryMirror {
   bool claimed_ = false;
   bool incomplete_ = false;
   std::map<std::string, File> files_;
+  std::set<std::string> limited_;  // directories that are no more open than the source's
   Totals totals_;
 };
 

@@ -21,6 +21,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/names.h"
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/internal_keys.h"
@@ -95,6 +96,7 @@ class Exporter {
       : fs_(fs),
         table_(scan.table()),
         shown_(scan.write_ids().Shown()),
+        data_dir_(data_dir),
         copy_(fs, table_.location, data_dir) {
     write_ids_.table = table_.name;
     write_ids_.ids.high = scan.write_ids().ids.high;
@@ -106,6 +108,10 @@ class Exporter {
     partition_ = partition;
     exported_partition_ = FormatPartition(spec);
     if (!partition.empty()) manifest_.directories.push_back(exported_partition_);
+    SKEP_RETURN_IF_ERROR(
+        fs::CreateOutputDirectory(fs_,
+                                  PartitionDirectory(data_dir_, exported_partition_),
+                                  {PartitionDirectory(table_.location, partition)}));
     const acid::Selection& selection = scan.selection();
     if (selection.base) SKEP_RETURN_IF_ERROR(AddAcidDirectory(partition, selection.base->name));
     for (const acid::AcidDir& delta : selection.deltas) {
@@ -195,6 +201,7 @@ class Exporter {
   fs::FileSystem& fs_;
   const TableInfo& table_;
   const IdSet shown_;
+  const std::string data_dir_;
   TreeCopy copy_;
   std::string partition_;  // the one being added, as its directory is spelled
   std::string exported_partition_;
@@ -233,6 +240,7 @@ absl::Status CopyExport(fs::FileSystem& fs,
 absl::StatusOr<ExportManifest> CopySnapshot(fs::FileSystem& fs,
                                             SnapshotScan& scan,
                                             const std::string& data_dir) {
+  SKEP_RETURN_IF_ERROR(fs::CreateOutputDirectory(fs, data_dir, {}));
   Exporter exporter(fs, scan, data_dir);
   SKEP_RETURN_IF_ERROR(scan.ForEachPartition([&](const auto& partition, const auto& files) {
     return exporter.AddPartition(partition, files);
@@ -344,7 +352,7 @@ absl::StatusOr<ExportSummary> ExportPartitions(Session& session,
   SKEP_RETURN_IF_ERROR(CheckPartitionsAreUniform(*txn->core(), name));
   SKEP_RETURN_IF_ERROR(CheckIsFree(session, file_system, directory));
   const std::string data_dir = fs::JoinPath(directory, kExportData);
-  SKEP_RETURN_IF_ERROR(file_system.CreateDirectories(data_dir));
+  SKEP_RETURN_IF_ERROR(fs::CreateOutputDirectory(file_system, directory, {scan->table().location}));
   absl::Cleanup undo = [&] { file_system.RemoveTree(data_dir).IgnoreError(); };
   const absl::StatusOr<ExportManifest> manifest = CopySnapshot(file_system, *scan, data_dir);
   SKEP_RETURN_IF_ERROR(ReportIfDamaged(session, scan->table(), manifest.status()));

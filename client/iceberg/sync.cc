@@ -21,6 +21,7 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/errors.h"
 
 namespace skep::iceberg {
@@ -74,6 +75,19 @@ class Syncer {
 
  private:
   TargetFiles& files() const { return *target_.files; }
+
+  // The files of all partitions share one directory.
+  absl::Status LimitAccess() {
+    if (options_.dry_run) return absl::OkStatus();
+    std::vector<std::string> read = {source_->table().location};
+    for (const SourcePartition& partition : source_->partitions()) {
+      if (partition.files.empty()) continue;
+      const table::SourceFile& file = partition.files[0].whole.file;
+      read.push_back(file.dir ? PartitionDirectory(read[0], partition.name)
+                              : fs::ParentPath(file.path));
+    }
+    return fs::LimitAccess(source_->fs(), files().location(), read);
+  }
 
   absl::Status ChooseSchema() {
     const client::TableInfo& table = source_->table();
@@ -217,6 +231,7 @@ class Syncer {
   }
 
   absl::Status Publish() {
+    SKEP_RETURN_IF_ERROR(LimitAccess());
     SKEP_ASSIGN_OR_RETURN(const bool changed, SyncPartitions());
     // The manifests of an earlier release are replaced too, since they have no partition summaries.
     const bool outdated = metadata_.Upgrade();

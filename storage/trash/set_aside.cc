@@ -4,6 +4,7 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
+#include "storage/fs/permissions.h"
 #include "storage/trash/trash.h"
 
 namespace skep::trash {
@@ -25,6 +26,7 @@ absl::Status SetAside(fs::FileSystem& fs,
   const std::string from = fs::JoinPath(dir, name);
   const std::string to = fs::JoinPath(SetAsidePath(dir, time), name);
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(to)));
+  SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs, fs::ParentPath(to), {fs::ParentPath(from)}));
   SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(from, to));
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(to)));
   return fs::IgnoreNotFound(fs.SyncDirectory(fs::ParentPath(from)));

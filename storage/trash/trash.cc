@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/manifest.h"
@@ -81,8 +82,11 @@ absl::Status BeginMove(fs::FileSystem& fs,
                        const std::string& name,
                        const std::string& batch_path) {
   const std::string target = fs::JoinPath(batch_path, name);
-  if (name.find('/') != name.npos)
-    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(target)));
+  if (name.find('/') != name.npos) {
+    const std::string parent = fs::ParentPath(target);
+    SKEP_RETURN_IF_ERROR(fs.CreateDirectories(parent));
+    SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs, parent, {fs::JoinPath(dir, fs::ParentPath(name))}));
+  }
   if (fs.RenamesAtomically(dir)) return fs.RenameNoReplace(fs::JoinPath(dir, name), target);
   const std::string marker = MovingMarker(batch_path, name);
   SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, ""));
@@ -228,7 +232,7 @@ absl::StatusOr<std::vector<std::string>> MoveOut(fs::FileSystem& fs,
   }
   for (const std::string& name : moves) {
     const std::string target = fs::JoinPath(destination, name);
-    const absl::Status moved = fs.RenameNoReplace(fs::JoinPath(source, name), target);
+    const absl::Status moved = fs::RenameKeepingAccess(fs, fs::JoinPath(source, name), target);
     if (!moved.ok() && !marked && name == moves.front() &&
         absl::IsNotFound(fs.Stat(target).status())) {
       fs.RemoveFile(marker).IgnoreError();  // the batch is still whole
@@ -392,8 +396,9 @@ absl::Status RestoreTrashedTable(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(marked);
   }
   if (!is_gone) {
-    SKEP_RETURN_IF_ERROR(fs.RenamesAtomically(parent) ? fs.RenameNoReplace(source, destination)
-                                                      : FinishRename(fs, source, destination));
+    SKEP_RETURN_IF_ERROR(fs.RenamesAtomically(parent)
+                             ? fs::RenameKeepingAccess(fs, source, destination)
+                             : FinishRename(fs, source, destination));
   }
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(parent));
   return fs.RemoveTree(path);
@@ -466,7 +471,10 @@ absl::StatusOr<std::vector<std::string>> RestoreFromTrash(fs::FileSystem& fs,
                                                           const std::string& destination) {
   const std::string source = batch.PathIn(dir);
   SKEP_RETURN_IF_ERROR(CheckRestorable(fs, dir, batch, destination));
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(destination));
+  // One that exists may hold other things, so there each entry is closed by itself.
+  SKEP_RETURN_IF_ERROR(fs.Stat(destination).ok()
+                           ? fs.CreateDirectories(destination)
+                           : fs::CreateOutputDirectory(fs, destination, {source}));
   SKEP_ASSIGN_OR_RETURN(const std::string real_dir, fs.Canonical(dir));
   SKEP_ASSIGN_OR_RETURN(const std::string real_destination, fs.Canonical(destination));
   if (batch.reason != TrashReason::kDropped && HasPathPrefix(real_destination, real_dir) &&

@@ -16,6 +16,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/record/manifest.h"
@@ -175,6 +176,7 @@ absl::Status StagingArea::Withdraw(const std::string& partition, const std::stri
   const std::string path = fs::JoinPath(dir, name);
   const std::string staged = StagedPath(partition, name);
   SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(fs::ParentPath(staged)));
+  SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs_, PartitionDirectory(root_, partition), {dir}));
   absl::Status moved = fs_.RenameNoReplace(path, staged);
   // The daemon removes aborted outputs too.
   if (absl::IsAlreadyExists(moved) || absl::IsNotFound(moved)) moved = fs_.RemoveTree(path);
@@ -250,6 +252,15 @@ absl::StatusOr<bool> StagingArea::CopyUnlessThere(const std::string& from,
   }
   SKEP_RETURN_IF_ERROR(CopyAtomically(fs_, **source, to, size, checksum, poll_));
   return true;
+}
+
+absl::Status StagingArea::LimitAccess(const TableRow& source,
+                                      const std::vector<PartitionPlan>& plans) {
+  return ParallelFor(kFileWork, plans.size(), [&](size_t i) {
+    const std::string& name = plans[i].partition;
+    return fs::LimitAccess(
+        fs_, PartitionDirectory(root_, name), {PartitionDirectory(source.location, name)});
+  });
 }
 
 absl::StatusOr<StagingArea::Totals> StagingArea::Fill(const TableRow& source,
@@ -337,10 +348,12 @@ absl::Status StagingArea::InstallDirectory(const std::string& partition,
   return fs_.RenameNoReplace(staged, target);
 }
 
-absl::Status StagingArea::Install(const std::vector<PartitionPlan>& plans) {
+absl::Status StagingArea::Install(const TableRow& source, const std::vector<PartitionPlan>& plans) {
   const auto install = [&](size_t i) -> absl::Status {
     const std::string dir = PartitionDirectory(location_, plans[i].partition);
     SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(dir));
+    SKEP_RETURN_IF_ERROR(
+        fs::LimitAccess(fs_, dir, {PartitionDirectory(source.location, plans[i].partition)}));
     for (const PlannedDirectory& planned : plans[i].directories)
       SKEP_RETURN_IF_ERROR(InstallDirectory(plans[i].partition, planned));
     return fs_.SyncDirectory(dir);

@@ -38,6 +38,8 @@ class StagingArea {
   bool is_claimed() const { return !claim_.empty(); }
   // Takes back `name`, a base, delta or original file that was installed but never committed.
   absl::Status Withdraw(const std::string& partition, const std::string& name);
+  // Before Fill: makes the staged partitions no more open than the source's.
+  absl::Status LimitAccess(const TableRow& source, const std::vector<PartitionPlan>& plans);
   // Takes equal files from the table in `similar`, unless that is empty. Returns what it had to
   // copy from the source. Errors: kCorruptFile if a file differs from its checksum, or has none and
   // cannot be decoded.
@@ -45,7 +47,7 @@ class StagingArea {
                               const std::string& similar,
                               const std::vector<PartitionPlan>& plans);
   // Moves the copies to their names, durably, and removes all else but the claim.
-  absl::Status Install(const std::vector<PartitionPlan>& plans);
+  absl::Status Install(const TableRow& source, const std::vector<PartitionPlan>& plans);
   // After the commit. A claim that stays only costs the next process some time.
   void Release(fs::FileSystem& unfenced) const;
 

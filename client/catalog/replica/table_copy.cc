@@ -14,6 +14,7 @@
 #include "proto/wire/table_wire.h"
 #include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
+#include "storage/fs/permissions.h"
 
 namespace skep::client {
 namespace {
@@ -127,6 +128,8 @@ bool TableCopy::excludes_readers() const {
 }
 
 absl::Status TableCopy::Fill(const std::string& similar) {
+  if (IsTransactional(source_.kind))
+    SKEP_RETURN_IF_ERROR(fs::LimitAccess(context_.fs, location_, {source_.location}));
   if (plans_.empty() && !was_interrupted_ && (replica_ || !IsTransactional(source_.kind)))
     return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(staging_.Claim(replica_source()));
@@ -144,6 +147,7 @@ absl::Status TableCopy::Fill(const std::string& similar) {
                                             was_interrupted_ ? nullptr : &changing,
                                             std::bind_front(&StagingArea::Withdraw, &staging_)));
   }
+  SKEP_RETURN_IF_ERROR(staging_.LimitAccess(source_, plans_));
   SKEP_ASSIGN_OR_RETURN(const StagingArea::Totals copied, staging_.Fill(source_, similar, plans_));
   report_.copied_files = copied.files;
   report_.copied_bytes = copied.bytes;
@@ -151,7 +155,7 @@ absl::Status TableCopy::Fill(const std::string& similar) {
 }
 
 absl::Status TableCopy::Install() {
-  return staging_.is_claimed() ? staging_.Install(plans_) : absl::OkStatus();
+  return staging_.is_claimed() ? staging_.Install(source_, plans_) : absl::OkStatus();
 }
 
 absl::Status TableCopy::AddAttachments(v1::ReplicaChange& change) const {

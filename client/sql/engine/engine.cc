@@ -1,8 +1,6 @@
 #include "client/sql/engine/engine.h"
 
-#include <filesystem>
 #include <numeric>
-#include <random>
 #include <utility>
 
 #include <absl/cleanup/cleanup.h>
@@ -14,14 +12,6 @@
 
 namespace skep::sql {
 namespace {
-
-// DuckDB creates it when an operator spills, and removes it at the end.
-std::string SpillDirectory() {
-  std::error_code error;
-  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
-  std::random_device random;
-  return (error ? "." : parent) / fmt::format("skep-sql-{:08x}{:08x}", random(), random());
-}
 
 // Returns false if a factor is too large.
 bool MultiplyAll(const std::vector<VectorReader>& factors,
@@ -62,15 +52,15 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(fs::FileSystem& fs) {
                     duckdb_library_version(),
                     needed));
   }
+  std::unique_ptr<Engine> engine(new Engine(fs));
   const std::pair<const char*, std::string> options[] = {
       {"autoinstall_known_extensions", "false"},
       {"autoload_known_extensions", "false"},
       {"preserve_insertion_order", "false"},  // otherwise one thread does a scan
-      {"temp_directory", SpillDirectory()}};
+      {"temp_directory", engine->spill_.value_or("")}};
   Owned<duckdb_config, duckdb_destroy_config> config;
   duckdb_create_config(&*config);
   for (const auto& [name, value] : options) duckdb_set_config(*config, name, value.c_str());
-  std::unique_ptr<Engine> engine(new Engine(fs));
   char* error = nullptr;
   if (duckdb_open_ext(nullptr, &*engine->database_, *config, &error) == DuckDBError ||
       duckdb_connect(*engine->database_, &*engine->connection_) == DuckDBError ||
@@ -164,6 +154,7 @@ absl::Status Engine::ErrorOf(const char* text) const {
   if (message.starts_with("Out of Memory")) {  // the other lines name DuckDB's settings
     message = message.substr(0, message.find('\n'));
     if (message.ends_with("Allocation failure")) return OutOfMemory();
+    if (!spill_.ok()) return Annotate(spill_.status(), "the query exceeds skep.memory.limit");
     const bool is_disk = message.find("failed to offload") != message.npos;
     return absl::ResourceExhaustedError(fmt::format(
         "{}; {}", message, is_disk ? "make room in TMPDIR" : "raise skep.memory.limit"));

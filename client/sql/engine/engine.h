@@ -12,6 +12,7 @@
 
 #include "client/sql/engine/table_scan.h"
 #include "client/sql/engine/vectors.h"
+#include "storage/table/rows/row_spool.h"
 
 namespace skep::sql {
 
@@ -80,6 +81,9 @@ class Engine {
   // For a call that has failed. `text` may be null.
   absl::Status ErrorOf(const char* text) const;
 
+  table::ScratchDirectory scratch_;
+  // DuckDB makes this directory when an operator spills, and opens it to all users.
+  const absl::StatusOr<std::string> spill_ = scratch_.NewFileName();
   ScanFunction scans_;
   std::map<std::string, Function> functions_;  // by label and types
   std::string usual_threads_;                  // empty unless UseOneThread has changed them

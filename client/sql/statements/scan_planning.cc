@@ -138,4 +138,18 @@ absl::Status PlanScans(Context& context, std::deque<TableScan>& scans) {
   return absl::OkStatus();
 }
 
+void AddDirectoriesRead(const Plan& plan, std::vector<std::string>& directories) {
+  for (const TableScan& scan : plan.scans) {
+    if (scan.table.temporary && IsTransactional(scan.table.kind)) continue;  // the session's own
+    directories.push_back(scan.table.location);
+    for (const client::Split& split : scan.splits) {
+      for (const auto& [name, pieces] : split.partitions) {
+        if (pieces.empty()) continue;
+        directories.push_back(pieces[0].file.dir ? PartitionDirectory(scan.table.location, name)
+                                                 : fs::ParentPath(pieces[0].file.path));
+      }
+    }
+  }
+}
+
 }  // namespace skep::sql

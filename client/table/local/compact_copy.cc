@@ -1,10 +1,6 @@
 #include "client/table/local/compact_copy.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <random>
 #include <utility>
 
@@ -14,7 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/compact/job.h"
 #include "storage/fs/location.h"
-#include "storage/fs/posix/posix_error.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/schema_inference.h"
 #include "storage/table/inspect/skipped_files.h"
@@ -46,30 +42,6 @@ absl::StatusOr<std::string> ResolveOutput(fs::FileSystem& fs,
   return RefuseCopy(ErrorReason::kAlreadyExists,
                     output,
                     "already exists; give --output a new or empty directory");
-}
-
-// The copy gets the table's group and mode, so a private table stays private in a place like /tmp.
-absl::Status MakeDirectoryLikeTable(fs::FileSystem& fs,
-                                    const std::string& path,
-                                    const std::string& table_dir) {
-  if (fs::IsUri(path)) return fs.CreateDirectories(path);
-  if (fs::IsUri(table_dir)) {
-    if (::mkdir(path.c_str(), S_IRWXU) == 0) return absl::OkStatus();
-    return fs::PosixError(errno, "create", path, fs::Access::kWrite);
-  }
-  struct stat table{};
-  if (::stat(table_dir.c_str(), &table) != 0)
-    return fs::PosixError(errno, "examine", table_dir, fs::Access::kRead);
-  if (::mkdir(path.c_str(), S_IRWXU) != 0)
-    return fs::PosixError(errno, "create", path, fs::Access::kWrite);
-  const uid_t owner = ::geteuid() == 0 ? table.st_uid : ::geteuid();
-  mode_t mode = (table.st_mode & ALLPERMS) | S_IRWXU;
-  if (::chown(path.c_str(), owner, table.st_gid) != 0) {
-    mode =
-        (mode & ~(S_IRWXG | S_ISGID)) | ((mode & S_IRWXO) << 3);  // another group counts as others
-  }
-  ::chmod(path.c_str(), mode);  // fails on filesystems without Unix permissions
-  return absl::OkStatus();
 }
 
 class CompactedCopy {
@@ -196,7 +168,8 @@ class CompactedCopy {
         SKEP_ASSIGN_OR_RETURN(result.plan, compact::PlanCompaction(fs_, request));
         result.bytes = result.plan.bytes;
       } else {
-        SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(request.output_directory));
+        SKEP_RETURN_IF_ERROR(
+            fs::CreateOutputDirectory(fs_, request.output_directory, {request.directory}));
         SKEP_ASSIGN_OR_RETURN(result, compact::RunCompaction(fs_, request));
       }
       results_.push_back({partition,
@@ -209,7 +182,10 @@ class CompactedCopy {
   }
 
   absl::Status BuildAndPublish(const std::string& output) {
-    SKEP_RETURN_IF_ERROR(MakeDirectoryLikeTable(fs_, staging_, local_.directory));
+    SKEP_RETURN_IF_ERROR(fs::CreateOutputDirectory(fs_, staging_, {local_.directory}));
+    // Who may read a bucket is not known.
+    if (fs::IsInCloud(local_.directory))
+      SKEP_RETURN_IF_ERROR(fs::RemoveModeBits(fs_, staging_, 077));
     SKEP_RETURN_IF_ERROR(CompactPartitions());
     // Removes the directory only if it is still empty; otherwise the rename reports it.
     fs_.RemoveEmptyDirectory(output).IgnoreError();

@@ -1,6 +1,7 @@
 #include "storage/table/catalog/external_directories.h"
 
 #include "storage/base/status_macros.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/place.h"
 
 namespace skep::table {
@@ -32,7 +33,7 @@ std::vector<StoredPartition> PartitionsElsewhere(const TableRow& table,
 
 absl::Status RenameDurably(fs::FileSystem& fs, const std::string& from, const std::string& to) {
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(fs::ParentPath(to)));
-  SKEP_RETURN_IF_ERROR(fs.RenameNoReplace(from, to));
+  SKEP_RETURN_IF_ERROR(fs::RenameKeepingAccess(fs, from, to));
   SKEP_RETURN_IF_ERROR(fs.SyncDirectory(fs::ParentPath(to)));
   return fs.SyncDirectory(fs::ParentPath(from));
 }

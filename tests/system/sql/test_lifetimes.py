@@ -26,7 +26,7 @@ class LifetimeTest(SqlTest):
         self.assertEqual(self.send(session, "SELECT t.a, v.a FROM t, v; SHOW TABLES"), [[2, 1], ["t"], ["u"], ["v"]])
         self.assertEqual(self.sql("SELECT a FROM t; SHOW TABLES"), [[1], ["t"], ["v"]])
         self.assertEqual(self.send(session, "UPDATE t SET a = 3; SELECT a FROM t; DROP TABLE t; SELECT a FROM t"), [[3], [1]])
-        self.assertEqual(len(list(self.home.glob("skep-rows-*"))), 1)
+        self.assertEqual(len({path.parent for path in self.home.glob("skep-rows-*/*")}), 1)
         session.communicate()
         self.assertEqual(list(self.home.glob("skep-rows-*")), [])
         for problem, statement in (("cannot be altered", "ALTER TABLE t RENAME TO w"), ("not compacted", "ALTER TABLE t COMPACT 'major'"),

@@ -94,6 +94,14 @@ class HdfsTables(TableCases):
         self.assertEqual(status["permission"], "770")
         self.assertEqual({file["permission"] for file in hdfs.statuses(f"{self.uri(table)}/{delta}").values()}, {"660"})
 
+    def test_a_move_keeps_the_mode_and_the_acl(self) -> None:
+        hdfs, table, moved = cast(HdfsWarehouse, self.warehouse), self.table_with(1), self.uri(self.new_name())
+        for query in ("op=SETPERMISSION&permission=750", "op=MODIFYACLENTRIES&aclspec=user:trino:r-x,default:user:trino:r-x"):
+            hdfs.request(self.uri(table), query, "--request", "PUT")
+        self.ctl("move", "table", table, moved)
+        self.assertEqual({status["permission"] for status in hdfs.statuses(moved).values()}, {"750"})
+        self.assertIn(b'"user:trino:r-x"', hdfs.request(moved, "op=GETACLSTATUS"))
+
     def test_webhdfs_scheme_needs_no_configuration(self) -> None:
         address = cast(HdfsWarehouse, self.warehouse).url.removeprefix("http://")
         uri = f"webhdfs://{address}/warehouse/d.db/{self.table_with(5)[2:]}"

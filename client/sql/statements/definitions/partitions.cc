@@ -18,6 +18,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/properties/known_properties.h"
 #include "storage/table/inspect/unread_files.h"
 
@@ -71,6 +72,10 @@ absl::Status MoveRows(Context& context,
                       const PartitionTerms& from,
                       const std::string& from_name,
                       const PartitionTerms& to) {
+  SKEP_ASSIGN_OR_RETURN(const std::string to_name, context.NameOnePartition(table, to));
+  SKEP_RETURN_IF_ERROR(fs::LimitAccess(context.environment.fs,
+                                       PartitionDirectory(table.location, to_name),
+                                       {PartitionDirectory(table.location, from_name)}));
   Query rows{.offset = name.offset, .from = Source{.name = name}};
   for (const Column& column : table.schema.columns)
     rows.items.push_back({{Expression::Kind::kName, name.offset, column.name}});

@@ -8,12 +8,14 @@
 
 #include "client/session/table_alteration.h"
 #include "client/sql/statements/execution.h"
+#include "client/sql/statements/scan_planning.h"
 #include "client/sql/statements/table_version.h"
 #include "client/sql/translate/functions.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/value_text.h"
+#include "storage/fs/permissions.h"
 
 namespace skep::sql {
 namespace {
@@ -86,6 +88,15 @@ absl::StatusOr<bool> MayHideEmptyStrings(const Context& context, const client::T
     if (!partitions.empty()) return true;
   }
   return false;
+}
+
+absl::Status LimitAccessToView(fs::FileSystem& fs, const std::string& location, const Plan& plan) {
+  std::vector<std::string> read;
+  AddDirectoriesRead(plan, read);
+  absl::Status limited = fs::LimitAccess(fs, location, read);
+  // A new view's directory is the daemon's, and only its owner can change it.
+  if (limited.ok() || !fs.RemoveEmptyDirectory(location).ok()) return limited;
+  return fs::LimitAccess(fs, location, read);
 }
 
 }  // namespace
@@ -205,6 +216,7 @@ absl::StatusOr<std::string> View::Rebuild() {
   const bool incremental = state_ == State::kIncremental;
   const bool appends = incremental && !relation_.grouped;
   SKEP_ASSIGN_OR_RETURN(const Plan plan, PlanRebuild());
+  SKEP_RETURN_IF_ERROR(LimitAccessToView(context_.environment.fs, table_.location, plan));
   SKEP_ASSIGN_OR_RETURN(
       const auto replaced,
       appends ? std::vector<std::string>() : context_.MatchPartitions(table_, {}));

@@ -11,6 +11,7 @@
 
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/external/external_files.h"
+#include "client/sql/statements/scan_planning.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/statements/views/view_choice.h"
 #include "client/sql/statements/writes/missed_writes.h"
@@ -140,7 +141,10 @@ absl::StatusOr<Plan> PlanChange(Context& context, const Change& change) {
   return Prepare(context, translator, translator.TranslateChange(change));
 }
 
-absl::StatusOr<std::string> RunInsert(Context& context, const Insert& insert, const Plan& plan) {
+absl::StatusOr<std::string> RunInsert(Context& context,
+                                      const Insert& insert,
+                                      const Plan& plan,
+                                      const SharedRows& shared) {
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table,
                         insert.directory ? DirectoryAsTable(context, insert, plan)
                                          : context.FinishWithTable(insert.table));
@@ -154,7 +158,13 @@ absl::StatusOr<std::string> RunInsert(Context& context, const Insert& insert, co
     if (!existing.empty()) return "the partition exists; nothing was written";
   }
   const auto kind = insert.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
-  SKEP_ASSIGN_OR_RETURN(const auto output, TableOutput::Open(context, table, kind, partition));
+  std::vector<std::string> read;
+  if (insert.directory) {
+    AddDirectoriesRead(plan, read);
+    for (const Plan& common : shared.plans()) AddDirectoriesRead(common, read);
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto output,
+                        TableOutput::Open(context, table, kind, partition, read));
   SKEP_ASSIGN_OR_RETURN(const int64_t rows, WriteRows(context, plan, *output));
   context.changed_rows = context.changed_rows.value_or(0) + rows;
   return Counted(rows, "row") + (insert.directory ? " written" : " inserted");
@@ -197,7 +207,7 @@ absl::Status PlanAndRun(Context& context, const DataStatement& statement) {
     const bool has_written = context.wrote_external;
     const absl::StatusOr<std::string> message =
         change ? RunChange(context, *change, plans[i])
-               : RunInsert(context, std::get<std::vector<Insert>>(statement)[i], plans[i]);
+               : RunInsert(context, std::get<std::vector<Insert>>(statement)[i], plans[i], shared);
     if (!message.ok() && has_written)
       return Annotate(message.status(), "the external files of the earlier branches stay written");
     SKEP_RETURN_IF_ERROR(message.status());

@@ -18,7 +18,6 @@
 #include "storage/model/attachment_keys.h"
 #include "storage/model/loaded_file_key.h"
 #include "storage/model/properties/undone_writes.h"
-#include "storage/table/inspect/unregistered_tables.h"
 
 namespace skep::sql {
 namespace {
@@ -114,15 +113,14 @@ absl::Status LandedFiles::CheckIsNew(const File& file,
       {{"table", table_.name.ToString()}, {"operation", "load"}, {"path", file.path}});
 }
 
-absl::Status LandedFiles::CheckMayMove(const std::string& path) const {
+absl::Status LandedFiles::CheckMayMove(const std::string& path) {
   const std::string advice = "to copy its files, write LOAD DATA LOCAL";
   SKEP_ASSIGN_OR_RETURN(
       const auto verdicts,
       client::JudgePlaces(
           context_.session(), context_.environment.fs, {path}, {PlaceUse::kReplace, {}, advice}));
   SKEP_RETURN_IF_ERROR(verdicts.at(0).status);
-  SKEP_RETURN_IF_ERROR(
-      table::UnregisteredTables(context_.environment.fs).CheckOutside(path, advice));
+  SKEP_RETURN_IF_ERROR(others_.CheckOutside(path, advice));
   for (const std::string& reader : verdicts[0].readers) {
     if (reader == table_.name.ToString()) {
       return MakeError(

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "client/sql/statements/context.h"
+#include "storage/table/inspect/unregistered_tables.h"
 
 namespace skep::sql {
 
@@ -47,7 +48,7 @@ class LandedFiles {
   };
 
  private:
-  absl::Status CheckMayMove(const std::string& path) const;
+  absl::Status CheckMayMove(const std::string& path);
   // `record` is that of an earlier file with the same path.
   absl::Status CheckIsNew(const File& file, std::string_view record, const IsReplaced& is_replaced);
 
@@ -57,6 +58,7 @@ class LandedFiles {
   const IdSet undone_;
   std::map<std::string, File> files_;  // by resolved path
   std::set<std::string> checked_directories_;
+  table::UnregisteredTables others_{context_.environment.fs};
   Attachments outdated_;  // removals of earlier records
 };
 

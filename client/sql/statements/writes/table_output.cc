@@ -17,6 +17,7 @@
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/place.h"
 #include "storage/model/properties/known_properties.h"
@@ -83,6 +84,17 @@ absl::Status CheckMayAddFiles(const Context& context, const client::TableInfo& t
   return table::UnregisteredTables(fs).CheckMayReplace(table, table.location);
 }
 
+// Returns whether the directory that is written is that of a table.
+absl::StatusOr<bool> CheckDirectory(const Context& context, const client::TableInfo& table) {
+  SKEP_RETURN_IF_ERROR(CheckLayoutIsCurrent(context, table));
+  if (!table.name.table.empty()) {
+    SKEP_RETURN_IF_ERROR(CheckMayAddFiles(context, table));
+    return true;
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto readers, CheckMayReplace(context, table, {table.location}));
+  return !readers.empty();
+}
+
 }  // namespace
 
 TableOutput::TableOutput(Context& context,
@@ -101,17 +113,18 @@ absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
     Context& context,
     const client::TableInfo& table,
     client::WriteKind kind,
-    const std::optional<std::string>& partition) {
+    const std::optional<std::string>& partition,
+    const std::vector<std::string>& read) {
   std::unique_ptr<TableOutput> output(new TableOutput(context, table, kind, partition));
   SKEP_ASSIGN_OR_RETURN(
-      auto core, table.kind == TableKind::kExternal ? output->Stage() : context.CoreOf(table));
-  SKEP_ASSIGN_OR_RETURN(
-      output->statement_,
-      client::Statement::Open(std::move(core),
-                              context.environment.fs,
-                              table.name,
-                              kind,
-                              {.memory = context.settings.memory.writer_bytes()}));
+      auto core, table.kind == TableKind::kExternal ? output->Stage(read) : context.CoreOf(table));
+  SKEP_ASSIGN_OR_RETURN(output->statement_,
+                        client::Statement::Open(
+                            std::move(core),
+                            output->staging_.empty() ? context.environment.fs : output->staging_fs_,
+                            table.name,
+                            kind,
+                            {.memory = context.settings.memory.writer_bytes()}));
   if (table.outside_roots) {
     context.environment.warn(Printable(table.name.ToString() + " is written at " + table.location +
                                        ", outside warehouse.roots; see `skepctl doctor`"));
@@ -121,22 +134,21 @@ absl::StatusOr<std::unique_ptr<TableOutput>> TableOutput::Open(
   return output;
 }
 
-absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
+absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage(
+    const std::vector<std::string>& read) {
   fs::FileSystem& fs = context_.environment.fs;
   if (context_.transactions.in_block())
     return MayNotWrite(table_,
                        "its files could not be rolled back; write it after COMMIT",
                        {{"needs", "autocommit"}});
   SKEP_RETURN_IF_ERROR(client::CheckWarehouse(context_.session(), fs, table_));
-  SKEP_RETURN_IF_ERROR(CheckLayoutIsCurrent(context_, table_));
-  SKEP_RETURN_IF_ERROR(table_.name.table.empty()
-                           ? CheckMayReplace(context_, table_, {table_.location}).status()
-                           : CheckMayAddFiles(context_, table_));
+  SKEP_ASSIGN_OR_RETURN(const bool is_of_table, CheckDirectory(context_, table_));
   if (table::HasAcidDirectory(fs, table_.location, /*first_decides=*/true).value_or(false))
     return MayNotWrite(
         table_,
         Printable(table_.location) + " has the files of a transactional table; write that table");
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(table_.location));
+  SKEP_RETURN_IF_ERROR(is_of_table ? fs.CreateDirectories(table_.location)
+                                   : fs::CreateOutputDirectory(fs, table_.location, {}));
   SKEP_RETURN_IF_ERROR(FindExistingPartitions());
   const auto only = partition_ ? existing_.find(*partition_) : existing_.end();
   written_as_ = only == existing_.end() ? table_ : client::AsStoredIn(table_, only->second.storage);
@@ -145,6 +157,9 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   staging_ = fs::JoinPath(
       table_.location,
       fmt::format("{}{:08x}{:08x}", client::kExternalStagingPrefix, random(), random()));
+  // The files get their permissions here, and keep them when they are moved in.
+  SKEP_RETURN_IF_ERROR(is_of_table ? fs::LimitAccess(fs, staging_, read)
+                                   : fs::CreateOutputDirectory(fs, staging_, read));
   client::TableInfo stand_in = *written_as_;
   stand_in.kind = TableKind::kInsertOnly;
   stand_in.location = fs::JoinPath(staging_, client::kNewFilesDirectory);
@@ -152,6 +167,20 @@ absl::StatusOr<std::shared_ptr<client::TransactionCore>> TableOutput::Stage() {
   auto local = std::make_shared<client::PrivateTables>(OpenConstraintEvaluator);
   local->Add(std::move(stand_in));
   return local;
+}
+
+absl::Status TableOutput::LimitStagedPartition(const std::string& path, fs::PathUse use) const {
+  const std::string top = fs::JoinPath(staging_, client::kNewFilesDirectory) + "/";
+  const std::string staged = fs::ParentPath(path);
+  if (use != fs::PathUse::kChange || !staged.starts_with(top)) return absl::OkStatus();
+  const auto known = existing_.find(staged.substr(top.size()));
+  const StoredPartition one =
+      known == existing_.end() ? StoredPartition{staged.substr(top.size())} : known->second;
+  if (std::ranges::count(one.name, '/') >= std::ssize(table_.schema.partition_columns))
+    return absl::OkStatus();
+  return fs::LimitAccess(context_.environment.fs,
+                         staged,
+                         {PartitionDirectory(table_.location, one.name, one.storage)});
 }
 
 absl::StatusOr<Delivery> TableOutput::DeliveryOf(const std::string& staged,

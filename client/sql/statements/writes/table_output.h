@@ -11,6 +11,7 @@
 #include "client/sql/statements/external/external_files.h"
 #include "client/table/statement.h"
 #include "client/table/unfinished_writes.h"
+#include "storage/fs/checked_file_system.h"
 
 namespace skep::sql {
 
@@ -19,12 +20,14 @@ namespace skep::sql {
 class TableOutput {
  public:
   // `partition` is the only one that will be written, if that is known. It is created even without
-  // rows. `context` must outlive the output.
+  // rows. The files of a directory without a table are no more open than the directories `read`.
+  // `context` must outlive the output.
   static absl::StatusOr<std::unique_ptr<TableOutput>> Open(
       Context& context,
       const client::TableInfo& table,
       client::WriteKind kind,
-      const std::optional<std::string>& partition = std::nullopt);
+      const std::optional<std::string>& partition = std::nullopt,
+      const std::vector<std::string>& read = {});
   // Finishes a write to an external table that has begun to add its files, and undoes any other.
   // The caller's lock must keep all writers out.
   static absl::Status Recover(Context& context,
@@ -44,7 +47,10 @@ class TableOutput {
               client::WriteKind kind,
               std::optional<std::string> partition);
   // Returns the stand-in for the table, in the hidden directory.
-  absl::StatusOr<std::shared_ptr<client::TransactionCore>> Stage();
+  absl::StatusOr<std::shared_ptr<client::TransactionCore>> Stage(
+      const std::vector<std::string>& read);
+  // Before `path` is created: a staged partition is no more open than the one that it is for.
+  absl::Status LimitStagedPartition(const std::string& path, fs::PathUse use) const;
   absl::StatusOr<Delivery> DeliveryOf(const std::string& staged,
                                       std::vector<StoredPartition>* added) const;
   // For a partition that an append adds to the catalog.
@@ -68,6 +74,8 @@ class TableOutput {
   bool is_partly_done_ = false;                  // so `staging_` has to stay
   std::optional<client::TableInfo> written_as_;  // the format of the staged files, if it is known
   std::map<std::string, StoredPartition> existing_;  // of an external table, by normalized name
+  fs::CheckedFileSystem staging_fs_{context_.environment.fs,
+                                    std::bind_front(&TableOutput::LimitStagedPartition, this)};
   std::unique_ptr<client::Statement> statement_;
 };
 

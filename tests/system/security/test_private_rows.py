@@ -1,0 +1,236 @@
+"""No copy of a table's rows is more open than the table. The kernel judges, by opening the files as other users."""
+
+import os
+import shutil
+import subprocess
+import time
+
+from tests.support.harness import SKEPCTL, DaemonTest, only_if, run, wait_for
+
+GROUP, NAMED = 61100, 61004
+USERS = {"nobody": (65534, 65534), "member": (61003, GROUP), "named": (NAMED, NAMED)}
+EVERYBODY = set(USERS)
+# By the name of a table, who may read it. The database of the last two is closed, and they are not.
+READERS = {"open": EVERYBODY, "private": set(), "team": {"member"}, "listed": {"named"}, "hidden": set(), "shared": {"member"}}
+DATABASES = {"hidden": "vault", "shared": "crew"}
+OWNS_FILES = "TBLPROPERTIES ('external.table.purge' = 'true')"
+
+
+def files_in(directory):
+    return sorted(os.path.join(parent, name) for parent, _, names in os.walk(directory) for name in names)
+
+
+def opened_by(user, files):
+    uid, gid = USERS[user]
+    script = 'for file; do if true <"$file"; then echo "$file"; fi; done'
+    return subprocess.run(["sh", "-c", script, "sh", *files], user=uid, group=gid, extra_groups=[], cwd="/",
+                          capture_output=True, text=True, check=True).stdout.splitlines()
+
+
+def close(directory, kind):
+    if kind in ("private", "hidden"):
+        directory.chmod(0o700)
+    elif kind in ("team", "shared"):
+        os.chown(directory, -1, GROUP)
+        directory.chmod(0o750)
+    elif kind == "listed":
+        directory.chmod(0o700)
+        subprocess.run(["setfacl", "-m", f"u:{NAMED}:rx", directory], check=True)
+
+
+class Site(DaemonTest):
+    @classmethod
+    def start_daemon(cls):
+        for directory in (cls.home, cls.home / "store", cls.home / "warehouse"):
+            directory.chmod(0o755)
+        super().start_daemon()
+
+
+@only_if(os.geteuid() == 0)
+class UsualUmask(Site):
+    umask = 0o022
+
+    @classmethod
+    def setUpClass(cls):
+        cls.addClassCleanup(os.umask, os.umask(cls.umask))
+        super().setUpClass()
+        cls.out = cls.home / "tmp"
+        cls.out.mkdir()
+        cls.out.chmod(0o1777)
+        cls.env["TMPDIR"] = str(cls.out)
+        has_acls = shutil.which("setfacl") and run(["setfacl", "-m", "u:0:rx", cls.home / "socket"]).returncode == 0
+        cls.kinds = [kind for kind in READERS if has_acls or kind != "listed"]
+        done = cls.try_ctl("sql", "CREATE DATABASE d; CREATE DATABASE vault; CREATE DATABASE crew")
+        assert done.returncode == 0, done.stderr
+
+    def sql(self, *statements):
+        return self.ctl("sql", "-q", "; ".join(statements))
+
+    def location(self, table):
+        return self.home / "warehouse" / table.replace(".", ".db/")
+
+    def tables(self, definition="TABLE {} (k int)", rows="(1)"):
+        """One table of each kind."""
+        tables = {kind: f"{DATABASES.get(kind, 'd')}.{kind}{next(self.names)}" for kind in self.kinds}
+        self.sql(*(f"CREATE {definition.format(table)}" for table in tables.values()))
+        for kind, table in tables.items():
+            self.location(table).mkdir(exist_ok=True)
+            close(self.location(table).parent if kind in DATABASES else self.location(table), kind)
+        self.sql(*(f"INSERT INTO {table} VALUES {rows}" for table in tables.values()))
+        return tables
+
+    def with_private_partition(self, words="TABLE"):
+        """Of its partitions p=1 is private, and p=2 is open."""
+        table = self.new_name()
+        self.sql(f"CREATE {words} {table} (k int) PARTITIONED BY (p int)", f"INSERT INTO {table} VALUES (1, 1), (2, 2)")
+        close(self.location(table) / "p=1", "private")
+        return table
+
+    def assert_readers(self, directory, readers):
+        """These users can open every file, and the others none."""
+        files = files_in(directory)
+        self.assertTrue(files, directory)
+        for user in USERS:
+            self.assertEqual(opened_by(user, files), files if user in readers else [], f"{user} in {directory}")
+
+    def assert_output(self, directory, readers):
+        self.assert_readers(directory, readers if self.umask == 0o022 else set())
+        self.assertEqual(directory.stat().st_mode & 0o1022, 0)
+
+    def test_output_follows_the_table_and_the_umask(self):
+        for kind, table in self.tables().items():
+            export, copy, result = (self.out / f"{table}-{name}" for name in ("export", "copy", "result"))
+            self.sql(f"EXPORT TABLE {table} TO '{export}'", f"INSERT OVERWRITE DIRECTORY '{result}' SELECT * FROM {table}")
+            self.ctl("compact-dir", self.location(table), "--output", copy)
+            for directory in (export, copy, result):
+                self.assert_output(directory, READERS[kind])
+
+    def test_moves_views_and_iceberg_copies_follow_the_table(self):
+        for kind, table in self.tables().items():
+            view, copy, moved = (self.new_name() for _ in range(3))
+            self.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT k FROM {table}")
+            self.ctl("iceberg", "sync", table, "--to", copy)
+            self.ctl("move", "table", table, self.location(moved))
+            self.sql(f"INSERT INTO {table} VALUES (2)", f"ALTER MATERIALIZED VIEW {view} REBUILD")
+            self.ctl("iceberg", "sync", table, "--to", copy)
+            for name in (view, copy, moved):
+                self.assert_readers(self.location(name), READERS[kind])
+
+    def test_a_view_admits_only_who_may_read_all_its_tables(self):
+        tables = self.tables()
+        for first, second in (("open", "team"), ("team", "shared"), ("team", "private"), ("hidden", "open")):
+            view, result = self.new_name(), self.out / f"both{next(self.names)}"
+            join = f"FROM {tables[first]} a JOIN {tables[second]} b ON a.k = b.k"
+            self.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT a.k {join}",
+                     f"{join} INSERT OVERWRITE DIRECTORY '{result}' SELECT a.k INSERT OVERWRITE DIRECTORY '{result}b' SELECT b.k")
+            self.assert_readers(self.location(view), READERS[first] & READERS[second])
+            self.assert_output(result, READERS[first] & READERS[second])
+
+    def test_a_copy_is_closed_after_its_table_and_never_opened(self):
+        table, view, copy = self.create("k int"), self.new_name(), self.new_name()
+        self.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT k FROM {table}")
+        for mode, readers in ((0o755, EVERYBODY), (0o700, set()), (0o755, set())):
+            self.location(table).chmod(mode)
+            self.sql(f"INSERT INTO {table} VALUES (1)", f"ALTER MATERIALIZED VIEW {view} REBUILD")
+            self.ctl("iceberg", "sync", table, "--to", copy)
+            for name in (view, copy):
+                self.assert_readers(self.location(name), readers)
+
+    def test_replicas_follow_the_table(self):
+        site = type("Target", (Site,), {})
+        self.addCleanup(site.doClassCleanups)
+        site.setUpClass()
+        tables, partitioned = self.tables(), self.with_private_partition()
+        self.ctl("replicate", *tables.values(), partitioned, "--to", site.env["SKEP_ENDPOINT"])
+        replicas = site.home / "warehouse"
+        for kind, table in tables.items():
+            self.assert_readers(replicas / table.replace(".", ".db/"), READERS[kind])
+        self.assert_partitions(replicas / partitioned.replace(".", ".db/"))
+
+    def assert_partitions(self, directory, check=None):
+        (check or self.assert_readers)(directory / "p=1", set())
+        (check or self.assert_readers)(directory / "p=2", EVERYBODY)
+
+    def test_a_private_partition_stays_private(self):
+        table = self.with_private_partition()
+        view, copy, moved = (self.new_name() for _ in range(3))
+        export, compacted, result = (self.out / f"{table}-{name}" for name in ("export", "copy", "result"))
+        self.sql(f"EXPORT TABLE {table} TO '{export}'", f"CREATE MATERIALIZED VIEW {view} AS SELECT k FROM {table}",
+                 *(f"INSERT OVERWRITE DIRECTORY '{result}/p={p}' SELECT k FROM {table} WHERE p = {p}" for p in (1, 2)))
+        self.ctl("compact-dir", self.location(table), "--output", compacted)
+        self.ctl("iceberg", "sync", table, "--to", copy)
+        self.ctl("move", "table", table, self.location(moved))
+        for directory in (export / "_data", compacted, result):
+            self.assert_partitions(directory, self.assert_output)
+        self.assert_partitions(self.location(moved))
+        for name in (view, copy):
+            self.assert_readers(self.location(name), set())
+
+    def test_a_renamed_partition_keeps_its_readers(self):
+        for words in ("TABLE", "EXTERNAL TABLE"):
+            table = self.new_name()
+            self.sql(f"CREATE {words} {table} (k int) PARTITIONED BY (p int, q int) {OWNS_FILES}",
+                     f"INSERT INTO {table} VALUES (1, 1, 1), (2, 2, 2)")
+            close(self.location(table) / "p=1", "team")
+            self.sql(*(f"ALTER TABLE {table} PARTITION (p = {n}, q = {n}) RENAME TO PARTITION (p = 3, q = {n})" for n in (1, 2)))
+            self.assert_readers(self.location(table) / "p=3/q=1", {"member"})
+            self.assert_readers(self.location(table) / "p=3/q=2", EVERYBODY)
+
+    def test_the_trash_and_what_is_restored_from_it_follow_the_table(self):
+        tables = self.tables("EXTERNAL TABLE {} (k int) PARTITIONED BY (p int) " + OWNS_FILES, "(1, 1)")
+        for kind, table in tables.items():
+            self.sql(f"ALTER TABLE {table} DROP PARTITION (p = 1)")
+            database, name = self.location(table).parent, self.location(table).name
+            (dropped,) = database.glob(f".skep-trash/*/{name}")
+            self.assert_readers(dropped, READERS[kind])
+            # The first exists, and must stay as it is.
+            to = self.out if kind != "shared" else self.out / "restored"
+            self.ctl("trash", "restore", database, dropped.parent.name, "--to", to)
+            (self.assert_readers if to == self.out else self.assert_output)(to / name, READERS[kind])
+        self.assertEqual(self.out.stat().st_mode & 0o7777, 0o1777)
+
+    def test_what_a_repair_sets_aside_follows_its_partition(self):
+        table = self.with_private_partition()
+        for file in self.location(table).glob("p=*/delta_*/bucket_*"):
+            file.write_bytes(file.read_bytes()[:-1])
+        self.ctl("repair", table, "--accept-loss", "--yes")
+        self.assertTrue(list(self.location(table).glob("p=1/.skep-trash/set-aside/**/bucket_*")))
+        self.assert_partitions(self.location(table))
+
+    def test_rows_are_staged_as_privately_as_their_partition(self):
+        table = self.with_private_partition("EXTERNAL TABLE")
+        self.sql(f"INSERT OVERWRITE TABLE {table} VALUES (3, 1), (4, 2)")
+        # A file keeps the mode with which it was staged.
+        self.assertEqual({os.stat(file).st_mode & 0o77 for file in files_in(self.location(table) / "p=1")}, {0})
+        self.assert_partitions(self.location(table))
+
+    def test_spilled_rows_are_private(self):
+        table, scratch = self.create("n int"), self.out / "spill"
+        scratch.mkdir()
+        scratch.chmod(0o1777)
+        self.insert(table, [{"n": n} for n in range(1000)])
+        rows = f"SELECT concat(a.n, '-', b.n, repeat('x', 300)) s FROM {table} a, {table} b"
+        query = f"SET skep.memory.limit = 128MB; SELECT max(r) FROM (SELECT row_number() OVER (ORDER BY s) r FROM ({rows}) x) y"
+        with subprocess.Popen([SKEPCTL, "sql", "-q", query], env={**self.env, "TMPDIR": str(scratch)}) as process:
+            while process.poll() is None and not files_in(scratch):
+                time.sleep(0.01)
+            process.kill()
+        self.assert_readers(scratch, set())
+
+    def test_the_store_and_its_backups_are_private_and_older_ones_become_so(self):
+        store = self.home / "store"
+        self.ctl("backup")
+        self.assert_readers(store, set())
+        self.stop_daemon()
+        subprocess.run(["chmod", "-R", "a+rX", store], check=True)
+        (store / "skep.lock").unlink()
+        self.start_daemon()
+        wait_for(lambda: not opened_by("nobody", files_in(store)), "private files")
+        self.assertEqual((store / "skep.db").stat().st_mode & 0o777, 0o640)
+        self.ctl("backup")
+
+
+@only_if(os.geteuid() == 0)
+class StrictUmask(UsualUmask or Site):
+    umask = 0o077
+    test_spilled_rows_are_private = None  # this umask would hide a fault
