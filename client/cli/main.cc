@@ -10,10 +10,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "client/cli/output/exit_codes.h"
+#include "client/cli/output/terminal.h"
 #include "client/cli/tool.h"
 #include "storage/base/environment.h"
 #include "storage/base/log.h"
@@ -99,6 +101,9 @@ int main(int argc, char** argv) {
       .reader_is_gone = ReaderIsGone,
       .out_is_terminal = isatty(STDOUT_FILENO) == 1,
   };
+  std::optional<skep::cli::TerminalFilter> out_filter, err_filter;
+  if (context.out_is_terminal) out_filter.emplace(std::cout);
+  if (context.err_is_terminal) err_filter.emplace(std::cerr);
   const int code = skep::cli::RunTool(std::vector<std::string>(argv + 1, argv + argc), context);
 #ifndef SKEP_SANITIZED
   // The libraries' destructors would only free memory.

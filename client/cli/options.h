@@ -27,6 +27,7 @@ struct GlobalOptions {
   std::optional<std::string> null_text;  // of rows as csv
   bool empty_as_null = false;
   bool escape_formulas = false;
+  bool keep_formulas = false;
   std::vector<std::string>
       columns;        // of a listing, by title, any case; empty: all that the output shows
   std::string sort;   // a column's title; "-" before it: descending

@@ -9,6 +9,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/local_warehouse.h"
 #include "client/cli/output/exit_codes.h"
+#include "client/cli/output/terminal.h"
 #include "storage/base/text.h"
 
 namespace skep::cli {
@@ -73,7 +74,8 @@ int Watch(const Invocation& invocation, Context& context) {
                      context.reader_is_gone};
     const int code = RunOnce(invocation, captured);
     if (const std::string text = out.str() + err.str(); std::exchange(shown, text) != text) {
-      context.out << (context.out_is_terminal ? "\033[H\033[2J" : "") << out.str() << std::flush;
+      if (context.out_is_terminal) context.out << ClearScreen;
+      context.out << out.str() << std::flush;
       context.err << err.str() << std::flush;
     }
     if (code == kUsage) return code;

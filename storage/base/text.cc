@@ -110,14 +110,13 @@ std::string Printable(std::string_view bytes) {
   std::string out;
   out.reserve(bytes.size());
   while (!bytes.empty()) {
-    const size_t length = FirstCharacter(bytes).bytes;
-    const auto lead = static_cast<uint8_t>(bytes[0]);
+    const auto [code, length] = FirstCharacter(bytes);
     if (length == 0) {
       out += "\xEF\xBF\xBD";
       bytes.remove_prefix(1);
-    } else if (lead < 0x20 || lead == 0x7F) {
-      out += "\\x" + BytesToHex(bytes.substr(0, 1));
-      bytes.remove_prefix(1);
+    } else if (code < 0x20 || (code >= 0x7F && code <= 0x9F)) {
+      for (size_t i = 0; i < length; ++i) out += "\\x" + BytesToHex(bytes.substr(i, 1));
+      bytes.remove_prefix(length);
     } else {
       out += bytes.substr(0, length);
       bytes.remove_prefix(length);

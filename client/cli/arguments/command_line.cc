@@ -165,6 +165,9 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
       ->excludes("--null");
   app.add_flag(
       "--escape-formulas", global.escape_formulas, "keep values like =A1 as text in a spreadsheet");
+  app.add_flag(
+         "--keep-formulas", global.keep_formulas, "print formulas like =SUM(A1) in csv unchanged")
+      ->excludes("--escape-formulas");
   app.add_flag("--no-headers", global.no_headers, "omit the header line");
   auto* utc = app.add_flag("--utc", raw.utc, "times in UTC (default)");
   app.add_flag("--local", global.local_time, "times in this machine's zone")->excludes(utc);

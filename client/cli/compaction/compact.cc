@@ -6,6 +6,7 @@
 #include "client/cli/compaction/compaction_text.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output/terminal.h"
 #include "client/session/pending_compaction.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
@@ -280,11 +281,11 @@ class Compaction {
       if (!percent.empty()) line += " " + percent;
       break;
     }
-    run_.io().err << "\r\x1b[K" << line << " · " << FormatSpan(elapsed) << std::flush;
+    run_.io().err << ClearLine << line << " · " << FormatSpan(elapsed) << std::flush;
     progress_ = true;
   }
   void EndProgress() {
-    if (progress_) run_.io().err << "\r\x1b[K" << std::flush;
+    if (progress_) run_.io().err << ClearLine << std::flush;
     progress_ = false;
   }
 

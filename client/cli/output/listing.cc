@@ -5,11 +5,16 @@
 #include <optional>
 #include <utility>
 
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
 #include "client/cli/arguments/usage.h"
 #include "client/cli/output/separated.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/utf8.h"
+#include "storage/model/errors.h"
+#include "storage/model/quote.h"
 
 namespace skep::cli {
 namespace {
@@ -63,7 +68,6 @@ bool CellLess(const std::string& a, const std::string& b) {
 }
 
 absl::Status Sort(Listing& listing, std::string_view by) {
-  if (by.empty()) return absl::OkStatus();
   const bool descending = by[0] == '-';
   SKEP_ASSIGN_OR_RETURN(size_t column, FindColumn(listing, descending ? by.substr(1) : by));
   const auto& keys = listing.sort_keys.empty() ? listing.rows : listing.sort_keys;
@@ -79,9 +83,60 @@ absl::Status Sort(Listing& listing, std::string_view by) {
   return absl::OkStatus();
 }
 
+bool IsBlankOrControl(unsigned char c) { return c <= ' '; }
+
+// Whether a function's name ends `text`. Prose has a blank before a parenthesis, so there it takes
+// a leading = or a function that reaches outside the spreadsheet.
+bool EndsWithFunction(std::string_view text) {
+  constexpr std::string_view kOutward[] = {"dde",
+                                           "hyperlink",
+                                           "image",
+                                           "importdata",
+                                           "importfeed",
+                                           "importhtml",
+                                           "importrange",
+                                           "importxml",
+                                           "rtd",
+                                           "webservice"};
+  const auto is_letter = [](unsigned char c) { return c > 127 || absl::ascii_isalpha(c); };
+  const auto last = std::find_if_not(text.rbegin(), text.rend(), IsBlankOrControl);
+  const auto first = std::find_if_not(
+      last, text.rend(), [&](char c) { return is_letter(c) || absl::ascii_isdigit(c); });
+  const std::string_view name(first.base(), last.base());
+  return std::ranges::any_of(name, is_letter) &&
+         (last == text.rbegin() || text[0] == '=' ||
+          std::ranges::count(kOutward, AsciiLower(name)) > 0);
+}
+
+// Whether it is a formula with a call, or with a DDE link: program|topic!item.
+bool IsActiveFormula(std::string_view text) {
+  while (!text.empty() && IsBlankOrControl(text[0])) text.remove_prefix(1);
+  if (text.empty() || std::string_view("=+-@").find(text[0]) == text.npos) return false;
+  if (text.find('(') == text.npos && text.find('|') == text.npos) return false;
+  const size_t item = text.rfind('!', text.size() - 2);
+  for (size_t i = 1; i < text.size(); ++i) {
+    if (text[i] == '(' && EndsWithFunction(text.substr(0, i))) return true;
+    if (text[i] != '|' || item == text.npos || item < i) continue;
+    const std::string_view topic = TrimBlanks(text.substr(i + 1, item - i));
+    const size_t end = topic.find_first_of(" |!'\"");
+    if (text[0] == '=' || (topic[end] != ' ' && topic[end] != '|')) return true;
+  }
+  return false;
+}
+
 // A spreadsheet would evaluate it, also within quotes.
 bool LooksLikeFormula(const std::string& text) {
-  return text.size() > 1 && text.find_first_of("=+-@\t\r") == 0 && !ParseDouble(text);
+  return (text.size() > 1 && text.find_first_of("=+-@\t\r") == 0 && !ParseDouble(text)) ||
+         IsActiveFormula(text);
+}
+
+absl::Status FormulaError(const std::string& place, std::string_view text) {
+  return MakeError(
+      ErrorReason::kValueOutOfRange,
+      fmt::format("{}: a spreadsheet would run \"{}\" as a formula; give --escape-formulas to put "
+                  "a ' before it, or --keep-formulas to print it unchanged",
+                  place,
+                  Quoted(text, 60)));
 }
 
 using Lines = std::vector<std::vector<std::string>>;
@@ -89,7 +144,8 @@ using Lines = std::vector<std::vector<std::string>>;
 std::string Aligned(const Lines& lines, const std::vector<bool>& right) {
   std::vector<size_t> widths(right.size(), 0);
   for (const auto& line : lines) {
-    for (size_t i = 0; i < line.size(); ++i) widths[i] = std::max<size_t>(widths[i], CharacterCount(line[i]));
+    for (size_t i = 0; i < line.size(); ++i)
+      widths[i] = std::max<size_t>(widths[i], CharacterCount(line[i]));
   }
   std::string text;
   for (const auto& line : lines) {
@@ -110,12 +166,13 @@ std::string Aligned(const Lines& lines, const std::vector<bool>& right) {
 absl::StatusOr<std::string> Render(const Listing& listing,
                                    const GlobalOptions& global,
                                    Output output) {
-  Listing sorted = listing;
-  SKEP_RETURN_IF_ERROR(Sort(sorted, global.sort));
+  std::optional<Listing> copy;
+  if (!global.sort.empty()) SKEP_RETURN_IF_ERROR(Sort(copy.emplace(listing), global.sort));
+  const Listing& sorted = copy ? *copy : listing;
   SKEP_ASSIGN_OR_RETURN(std::vector<size_t> chosen, Chosen(listing, global, output));
   const bool separated = output == Output::kCsv || output == Output::kTsv;
-  const bool escapes =
-      (separated && global.escape_formulas) || (output == Output::kCsv && listing.escape_formulas);
+  const bool escapes = separated && global.escape_formulas;
+  const bool refuses = output == Output::kCsv && !escapes && !global.keep_formulas;
   const bool headers =
       !global.no_headers && output != Output::kName && (separated || !sorted.rows.empty());
 
@@ -126,22 +183,34 @@ absl::StatusOr<std::string> Render(const Listing& listing,
     right.push_back(listing.columns[column].right);
     if (!headers) continue;
     const std::string& title = listing.columns[column].title;
+    if (refuses && IsActiveFormula(title))
+      return FormulaError(fmt::format("the name of column {}", right.size()), title);
     lines[0].push_back(separated ? AsciiLower(title) : title);
     if (escapes && LooksLikeFormula(title)) lines[0].back().insert(0, 1, '\'');
   }
+  int64_t number = listing.rows_before;
   for (const auto& row : sorted.rows) {
     lines.emplace_back();
+    ++number;
     for (size_t column : chosen) {
-      lines.back().push_back(separated ? row[column] : Printable(row[column]));
+      if (refuses && IsActiveFormula(row[column])) {
+        return FormulaError(fmt::format("row {}, column `{}`",
+                                        number,
+                                        Printable(AsciiLower(listing.columns[column].title))),
+                            row[column]);
+      }
+      // A name goes to other commands, but must stay on its line.
+      const bool exact = separated || (output == Output::kName &&
+                                       std::ranges::none_of(row[column], absl::ascii_iscntrl));
+      lines.back().push_back(exact ? row[column] : Printable(row[column]));
       if (escapes && LooksLikeFormula(row[column])) lines.back().back().insert(0, 1, '\'');
     }
   }
   if (!separated) return Aligned(lines, right);
-  const SeparatedForm form{
-      .tabs = output == Output::kTsv,
-      .has_nulls = listing.has_nulls,
-      .null_text = global.null_text,
-      .first_is_typed = !chosen.empty() && listing.columns[chosen[0]].typed};
+  const SeparatedForm form{.tabs = output == Output::kTsv,
+                           .has_nulls = listing.has_nulls,
+                           .null_text = global.null_text,
+                           .first_is_typed = !chosen.empty() && listing.columns[chosen[0]].typed};
   std::string text;
   for (const auto& line : lines) AppendSeparatedLine(line, form, &text);
   return text;

@@ -23,7 +23,7 @@ struct Listing {
   // and sizes as programs get them. Empty: the cells.
   std::vector<std::vector<std::string>> sort_keys;
   bool keep_empty_columns = false;
-  bool escape_formulas = true;  // in csv
+  int64_t rows_before = 0;      // that were printed in earlier listings
   bool has_nulls = false;       // for csv and tsv: as kNullCell, so an empty cell is a string
   size_t name_column = 0;       // what -o name prints
 };
@@ -32,7 +32,7 @@ struct Listing {
 // `global` honoured. A table leaves out columns that no row has anything in, unless --columns asks
 // for them. Lines of csv and tsv are as in separated.h. An
 // empty listing has a header only for csv and tsv. Errors: kInvalidRequest naming a column that is
-// not there.
+// not there; kValueOutOfRange for a formula in csv that `global` neither escapes nor keeps.
 absl::StatusOr<std::string> Render(const Listing& listing,
                                    const GlobalOptions& global,
                                    Output output);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/cli/context.h"
+#include "client/cli/output/terminal.h"
 
 namespace skep::cli {
 
@@ -28,7 +29,7 @@ class ProgressLine {
 
   // Before any other output.
   void Clear() {
-    if (std::exchange(is_shown_, false)) run_.io().err << "\r\x1b[K" << std::flush;
+    if (std::exchange(is_shown_, false)) run_.io().err << ClearLine << std::flush;
   }
 
  private:

@@ -43,8 +43,8 @@ RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
     : run_(run), out_(run.io().out), row_ids_(row_ids), output_(output) {
   layout_.no_headers = run.global().no_headers || output == Output::kHive;
   layout_.escape_formulas = run.global().escape_formulas;
+  layout_.keep_formulas = run.global().keep_formulas;
   layout_.null_text = run.global().null_text;
-  listing_.escape_formulas = false;
   listing_.has_nulls = !run.global().empty_as_null;
   listing_.keep_empty_columns = !row_ids;
 }
@@ -153,6 +153,7 @@ absl::Status RowPrinter::Flush() {
   SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing_, layout_, output_));
   out_ << text;
   listing_.rows.clear();
+  listing_.rows_before = rows_;
   layout_.no_headers = true;
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/human.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output/terminal.h"
 #include "client/cli/rows/ingest_options.h"
 #include "skep/stream_writer.h"
 #include "storage/base/counted.h"
@@ -39,11 +40,11 @@ class IngestProgressLine {
     if (progress.bytes_read > 0 && total_bytes_ >= progress.bytes_read) {
       line += fmt::format(" ({}%)", 100 * progress.bytes_read / total_bytes_);
     }
-    io_.err << '\r' << line << "\x1b[K" << std::flush;
+    io_.err << ClearLine << line << std::flush;
   }
 
   void Clear() {
-    if (enabled_) io_.err << "\r\x1b[K" << std::flush;
+    if (enabled_) io_.err << ClearLine << std::flush;
   }
 
  private:

@@ -12,6 +12,7 @@
 #include "client/cli/interrupts.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output/terminal.h"
 #include "client/cli/rows/ingest_options.h"
 #include "client/ingest/text_input.h"
 #include "client/kafka/client_config.h"
@@ -168,11 +169,11 @@ class RateReport {
                                    Counted(progress.rows, "row"));
     if (progress.rejected > 0) line += fmt::format(", {} rejected", progress.rejected);
     if (!io.err_is_terminal) return run_.Say(line);
-    io.err << '\r' << line << "\x1b[K" << std::flush;
+    io.err << ClearLine << line << std::flush;
   }
 
   void Clear() {
-    if (run_.io().err_is_terminal) run_.io().err << "\r\x1b[K" << std::flush;
+    if (run_.io().err_is_terminal) run_.io().err << ClearLine << std::flush;
   }
 
  private:

@@ -7,12 +7,12 @@
 #include <fmt/format.h>
 
 #include "client/cli/interrupts.h"
+#include "client/cli/output/terminal.h"
 #include "storage/base/counted.h"
 
 namespace skep::cli {
 namespace {
 
-constexpr std::string_view kClearLine = "\r\033[K";
 // Without a terminal, only a long wait for a lock is reported, and only once.
 constexpr int64_t kSecondsUntilLogged = 15;
 
@@ -44,7 +44,7 @@ StatementWatcher::~StatementWatcher() {
 void StatementWatcher::HideProgress() {
   const absl::MutexLock lock(&mutex_);
   may_show_ = false;
-  if (std::exchange(showing_, false)) run_.io().err << kClearLine << std::flush;
+  if (std::exchange(showing_, false)) run_.io().err << ClearLine << std::flush;
 }
 
 void StatementWatcher::WatchStatement() {
@@ -63,7 +63,7 @@ void StatementWatcher::WatchStatement() {
     if (!may_show_ || seconds == 0) continue;
     const sql::Progress progress = connection_.progress();
     if (run_.io().err_is_terminal) {
-      run_.io().err << kClearLine << seconds << "s: " << ProgressText(progress) << std::flush;
+      run_.io().err << ClearLine << seconds << "s: " << ProgressText(progress) << std::flush;
       showing_ = true;
     } else if (progress.waiting_for_lock && seconds >= kSecondsUntilLogged) {
       run_.Say(ProgressText(progress));

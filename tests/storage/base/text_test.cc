@@ -33,6 +33,7 @@ TEST(IsValidUtf8, RefusesOverlongSurrogatesAndTruncated) {
 }
 
 TEST(Printable, CannotForgeALine) {
+  EXPECT_EQ(Printable("\u009B\u00A0"), "\\xc2\\x9b\u00A0");
   EXPECT_EQ(Printable("a\nlevel=error"), "a\\x0alevel=error");
   EXPECT_EQ(Printable("x\xFFy\x1B[31m"), "x\xEF\xBF\xBDy\\x1b[31m");
 }

@@ -281,7 +281,7 @@ class Formats(Written):
 
     def test_formulas_stay_text(self):
         self.ctl("create", "database", "sheet", "--comment", "=1+1")
-        self.assertIn(",'=1+1", self.ctl("show", "databases", "-o", "csv"))
+        self.assertIn(",'=1+1", self.ctl("show", "databases", "-o", "csv", "--escape-formulas"))
         query = ("sql", "SELECT '@a', '-x', -1", "-o", "csv", "--no-headers")
         self.assertEqual((self.ctl(*query), self.ctl(*query, "--escape-formulas")), ("@a,-x,-1\n", "'@a,'-x,-1\n"))
         self.assertEqual(self.ctl("sql", "SELECT 1 AS `=a`", "-o", "csv", "--escape-formulas"), "'=a\n1\n")
