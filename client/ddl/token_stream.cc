@@ -19,6 +19,11 @@ Token TokenStream::Take() {
   return token;
 }
 
+void TokenStream::Abandon() {
+  at_ = tokens_.size() - 1;
+  abandoned_ = true;
+}
+
 std::string TokenStream::TextSince(size_t offset) const {
   std::string text;
   for (auto token = std::ranges::lower_bound(tokens_, offset, {}, &Token::offset);
@@ -95,7 +100,7 @@ absl::Status TokenStream::Expected(std::string_view what) const {
 }
 
 absl::Status TokenStream::Error(ErrorReason reason, const Token& at, std::string_view what) const {
-  return ErrorAt(reason, source_, at.offset, what);
+  return abandoned_ ? MakeError(reason, what) : ErrorAt(reason, source_, at.offset, what);
 }
 
 }  // namespace skep::ddl

@@ -22,6 +22,8 @@ class TokenStream {
   std::string_view source() const { return source_; }
   const Token& Peek(size_t ahead = 0) const;
   Token Take();
+  // Moves to the end after an error. Later errors lack their place, which is slow to find.
+  void Abandon();
   // The source from the token at `offset` up to the next one to take. The white space before a
   // token becomes one line break, which still ends a comment.
   std::string TextSince(size_t offset) const;
@@ -46,6 +48,7 @@ class TokenStream {
   std::string_view source_;
   std::vector<Token> tokens_;
   size_t at_ = 0;
+  bool abandoned_ = false;
 };
 
 }  // namespace skep::ddl

@@ -23,6 +23,31 @@ namespace {
 using format::JsonValue;
 using JsonValues = std::vector<const JsonValue*>;
 
+// Of --create. The first is what a table may have.
+constexpr size_t kMaxKeysOfObject = 10'000;
+constexpr size_t kMaxKeys = 100'000;
+constexpr int64_t kMaxFieldsInArraysOfLine = 50'000'000;
+
+// The fields of the widest struct that is the element of an array.
+int64_t WidestElement(const HiveType& type) {
+  const bool has_structs =
+      type.kind == TypeKind::kList && type.children[0].kind == TypeKind::kStruct;
+  int64_t widest = has_structs ? CountFields(type.children[0]) : 0;
+  for (const HiveType& child : type.children) widest = std::max(widest, WidestElement(child));
+  return widest;
+}
+
+// The objects and nulls in arrays, at all levels.
+int64_t CountElements(const JsonValue& value) {
+  using enum JsonValue::Kind;
+  int64_t count = 0;
+  for (const JsonValue& child : value.children) {
+    if (value.kind == kArray && (child.kind == kObject || child.kind == kNull)) ++count;
+    count += CountElements(child);
+  }
+  return count;
+}
+
 bool IsNonFinite(std::string_view text) {
   return text == "NaN" || text == "Infinity" || text == "-Infinity";
 }
@@ -101,20 +126,7 @@ class JsonSource final : public TextSource {
 
   absl::StatusOr<std::vector<Column>> InferColumns() override {
     SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 1));
-    // The first object may be longer than the sample.
-    for (bool filled = false; !filled && !(input_->at_end() && input_->text().empty());) {
-      const std::string_view text = input_->text();
-      const size_t end = text.find('\n');
-      if (end == std::string_view::npos) {
-        SKEP_RETURN_IF_ERROR(FillLine().status());
-      } else if (TrimBlanks(text.substr(0, end)).empty()) {
-        input_->Consume(end + 1);
-        ++line_;
-      } else {
-        SKEP_RETURN_IF_ERROR(ParseLine(text.substr(0, end), line_ + 1).status());
-        filled = true;
-      }
-    }
+    SKEP_RETURN_IF_ERROR(FillFirstObject());
     empty_ = input_->at_end() && input_->text().empty();
     const std::vector<JsonValue> sample = ParseSample();
     if (sample.size() == 1 && !sample[0].children.empty())
@@ -123,7 +135,8 @@ class JsonSource final : public TextSource {
     JsonValues objects;
     for (const JsonValue& object : sample) objects.push_back(&object);
     std::vector<Column> columns;
-    for (const auto& [name, members] : GroupMembers(objects, NormalizeColumnName)) {
+    SKEP_ASSIGN_OR_RETURN(const auto groups, GroupMembers(objects, NormalizeColumnName));
+    for (const auto& [name, members] : groups) {
       SKEP_ASSIGN_OR_RETURN(HiveType type, InferType(name, members));
       columns.push_back({.name = name, .type = std::move(type)});
     }
@@ -135,6 +148,8 @@ class JsonSource final : public TextSource {
 
   absl::Status Start(const Target& target) override {
     columns_ = target.columns;
+    for (const Column& column : columns_)
+      widest_element_ = std::max(widest_element_, WidestElement(column.type));
     merging_ = target.merging;
     if (!merging_) defaulted_ = target.defaulted;
     rows_.emplace(columns_);
@@ -159,7 +174,7 @@ class JsonSource final : public TextSource {
 
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
     lines_.clear();
-    while (std::ssize(lines_) < max_rows) {
+    for (int64_t fields = 0; std::ssize(lines_) < max_rows && fields < kMaxBatchFields;) {
       const std::string_view text = input_->text();
       const size_t end = text.find('\n');
       if (end == std::string_view::npos) {
@@ -173,6 +188,14 @@ class JsonSource final : public TextSource {
         SKEP_ASSIGN_OR_RETURN(const JsonValue object, ParseLine(text.substr(0, end), line_ + 1));
         if (!JoinsBatch(object)) break;
         ++line_;
+        const int64_t in_arrays = widest_element_ > 0 ? widest_element_ * CountElements(object) : 0;
+        if (in_arrays > kMaxFieldsInArraysOfLine) {
+          return InputError(Line(line_),
+                            fmt::format("the structs in its arrays have more than {} fields, with "
+                                        "those that are left out; use a map for keys that vary",
+                                        kMaxFieldsInArraysOfLine));
+        }
+        fields += in_arrays;
         SKEP_RETURN_IF_ERROR(AppendObject(object));
       } else {
         ++line_;
@@ -200,6 +223,7 @@ class JsonSource final : public TextSource {
     fork->values_.ContinueFrom(values_);
     fork->columns_ = columns_;
     fork->members_ = members_;
+    fork->widest_element_ = widest_element_;
     fork->merging_ = merging_;
     fork->defaulted_ = defaulted_;
     fork->given_ = given_;
@@ -237,6 +261,23 @@ class JsonSource final : public TextSource {
       options_.warn(fmt::format("{} is read as one row, but may hold a whole table of pandas; {}",
                                 input_->name(),
                                 kAdvice));
+    }
+    return absl::OkStatus();
+  }
+
+  // It may be longer than the sample.
+  absl::Status FillFirstObject() {
+    while (!(input_->at_end() && input_->text().empty())) {
+      const std::string_view text = input_->text();
+      const size_t end = text.find('\n');
+      if (end == std::string_view::npos) {
+        SKEP_RETURN_IF_ERROR(FillLine().status());
+      } else if (TrimBlanks(text.substr(0, end)).empty()) {
+        input_->Consume(end + 1);
+        ++line_;
+      } else {
+        return ParseLine(text.substr(0, end), line_ + 1).status();
+      }
     }
     return absl::OkStatus();
   }
@@ -283,7 +324,7 @@ class JsonSource final : public TextSource {
   }
 
   // Members by name, in order of first appearance.
-  static std::vector<std::pair<std::string, JsonValues>> GroupMembers(
+  absl::StatusOr<std::vector<std::pair<std::string, JsonValues>>> GroupMembers(
       const JsonValues& objects, std::string (*name_of)(std::string_view)) {
     std::vector<std::pair<std::string, JsonValues>> groups;
     std::map<std::string, size_t> indices;
@@ -291,6 +332,15 @@ class JsonSource final : public TextSource {
       for (const JsonValue& member : object->children) {
         const auto [entry, is_new] = indices.try_emplace(name_of(member.key), groups.size());
         if (is_new) groups.emplace_back(entry->first, JsonValues());
+        if (is_new && (groups.size() > kMaxKeysOfObject || ++keys_ > kMaxKeys)) {
+          return InputError(
+              input_->name(),
+              fmt::format("has more than {} different keys in one place, or {} in all, such as {}; "
+                          "create the table first, with a map for keys that vary",
+                          kMaxKeysOfObject,
+                          kMaxKeys,
+                          format::QuotedValue(member.key)));
+        }
         groups[entry->second].second.push_back(&member);
       }
     }
@@ -320,7 +370,8 @@ class JsonSource final : public TextSource {
       SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(), InferType(name, std::move(elements)));
       return type;
     }
-    for (const auto& [lower_case, members] : GroupMembers(values, AsciiLower)) {
+    SKEP_ASSIGN_OR_RETURN(const auto groups, GroupMembers(values, AsciiLower));
+    for (const auto& [lower_case, members] : groups) {
       const std::string& field = members.front()->key;
       SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(),
                             InferType(fmt::format("{}.{}", name, field), members));
@@ -385,6 +436,8 @@ class JsonSource final : public TextSource {
   std::vector<Column> columns_;
   std::optional<JsonColumns> members_;
   std::set<int> sampled_;  // the columns of the first objects
+  size_t keys_ = 0;        // that InferColumns has met
+  int64_t widest_element_ = 0;
   bool merging_ = false;
   bool empty_ = false;
   std::vector<int> defaulted_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <arrow/record_batch.h>
+#include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/base/task_runner.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr size_t kPartBytesPerColumn = 2 << 10;
 constexpr size_t kMinPartBytes = 256 << 10;
 constexpr size_t kMaxPartBytes = 2 << 20;
+// Sparse rows take far more than their text, and are left to be parsed one batch at a time.
+constexpr int64_t kMaxParsedPartBytes = 16 << 20;
 constexpr size_t kPartsAtOnce = 16;
 constexpr int kMaxSerialBatches = 64;
 
@@ -54,6 +57,9 @@ class ParallelSource final : public RowSource {
   absl::Status Start(const Target& target) override {
     part_bytes_ =
         std::clamp(target.columns.size() * kPartBytesPerColumn, kMinPartBytes, kMaxPartBytes);
+    int64_t fields = 1;
+    for (const Column& column : target.columns) fields += CountFields(column.type);
+    batch_rows_ = std::min(kMaxBatchFields / fields + 1, format::kReadBatchRows);
     return source_->Start(target);
   }
   bool HasColumn(int column) const override { return source_->HasColumn(column); }
@@ -69,7 +75,7 @@ class ParallelSource final : public RowSource {
       last_ = {};
       if (part_bytes_ > kMinPartBytes && source_->input().text().size() < kMinPartBytes)
         source_->input().FillAhead(part_bytes_);
-      return source_->Next(max_rows);
+      return source_->Next(std::min(max_rows, batch_rows_));
     }
     const ParsedBatch& next = ready_.front();
     const int64_t count = std::min(max_rows, next.rows->num_rows() - taken_);
@@ -92,9 +98,10 @@ class ParallelSource final : public RowSource {
     options.warn = Warnings([&warned](const std::string&) { warned = true; });
     const auto fork =
         source_->Fork(TextInput::Stalled(source_->input().name(), part.text), options);
-    while (source_->AgreesWith(*fork)) {
-      SKEP_ASSIGN_OR_RETURN(format::BatchPtr rows, fork->Next(format::kReadBatchRows));
+    for (int64_t bytes = 0; bytes < kMaxParsedPartBytes && source_->AgreesWith(*fork);) {
+      SKEP_ASSIGN_OR_RETURN(format::BatchPtr rows, fork->Next(batch_rows_));
       if (rows == nullptr || rows->num_rows() == 0) break;
+      bytes += arrow::util::TotalBufferSize(*rows);
       part.batches.push_back({std::move(rows), fork->Places(), fork->GivenColumns()});
     }
     part.lines = fork->lines();
@@ -123,6 +130,7 @@ class ParallelSource final : public RowSource {
   const std::unique_ptr<TextSource> source_;
   const SourceOptions& options_;
   size_t part_bytes_ = kMinPartBytes;
+  int64_t batch_rows_ = format::kReadBatchRows;
   std::deque<ParsedBatch> ready_;
   int64_t taken_ = 0;  // rows of the first of those
   ParsedBatch last_;   // without rows if `source_` parsed it

@@ -49,6 +49,12 @@ bool LooksLikeJson(std::string_view head) {
 
 }  // namespace
 
+int64_t CountFields(const HiveType& type) {
+  int64_t count = 1;
+  for (const HiveType& child : type.children) count += CountFields(child);
+  return count;
+}
+
 absl::StatusOr<Target> TargetOf(const client::TableDescription& table) {
   if (table.view) {
     const std::string name = table.name.ToString();

@@ -17,6 +17,11 @@ namespace skep::ingest {
 // How much of a text input decides its column types, and how much its conventions.
 inline constexpr size_t kInferenceSampleBytes = 16 << 20;
 inline constexpr size_t kConventionSampleBytes = 1 << 20;
+// Rows times fields. A field that the input leaves out takes memory too.
+inline constexpr int64_t kMaxBatchFields = 4'000'000;
+
+// At all levels, with the value itself.
+int64_t CountFields(const HiveType& type);
 
 struct Target {
   std::vector<Column> columns;   // the table's, then its partition columns

@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include <absl/strings/str_split.h>
 #include <arrow/record_batch.h>
 #include <arrow/type.h>
 
@@ -13,7 +14,6 @@
 #include "client/sql/parameters.h"
 #include "skep/sql.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/text.h"
 #include "storage/format/column_builder.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
@@ -24,15 +24,23 @@ namespace {
 
 absl::StatusOr<sql::StatementText> OnlyStatement(std::string_view text) {
   sql::ScriptSplitter splitter;
-  for (const std::string_view line : SplitText(text, '\n')) splitter.AddLine(line);
-  std::vector<sql::StatementText> statements;
-  while (auto next = splitter.Next()) statements.push_back(*std::move(next));
-  if (auto last = splitter.Rest()) statements.push_back(*std::move(last));
-  if (statements.size() == 1) return statements.front();
-  return MakeError(
-      ErrorReason::kInvalidRequest,
-      "the text has " + std::to_string(statements.size()) + " statements; run them one at a time",
-      {{"field", "text"}});
+  for (const absl::string_view line :
+       absl::StrSplit(absl::string_view(text.data(), text.size()), '\n'))
+    SKEP_RETURN_IF_ERROR(splitter.AddLine({line.data(), line.size()}));
+  std::optional<sql::StatementText> only;
+  int64_t count = 0;
+  while (auto next = splitter.Next()) {
+    only = std::move(next);
+    ++count;
+  }
+  if (auto last = splitter.Rest()) {
+    only = std::move(last);
+    ++count;
+  }
+  if (only && count == 1) return *std::move(only);
+  return MakeError(ErrorReason::kInvalidRequest,
+                   "the text has " + std::to_string(count) + " statements; run them one at a time",
+                   {{"field", "text"}});
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "client/table/row_json.h"
 #include "client/table/snapshot_scan.h"
+#include "storage/base/read_line.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/vocabulary.h"
@@ -71,8 +72,14 @@ absl::Status ReadSplits(fs::FileSystem& fs,
   int64_t left = options.limit.value_or(INT64_MAX);
   std::optional<std::vector<Column>> columns;
   int64_t number = 0;
-  for (std::string line; left > 0 && std::getline(lines, line);) {
+  constexpr size_t kMaxSplitBytes = 256 << 20;
+  for (std::string line; left > 0 && ReadLine(lines, kMaxSplitBytes, &line);) {
     const std::string place = "line " + std::to_string(++number);
+    if (line.size() > kMaxSplitBytes) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       place + " is longer than 256 MiB; give the output of `skepctl read --splits`",
+                       {{"field", "split"}});
+    }
     if (TrimBlanks(line).empty()) continue;
     absl::StatusOr<Split> split = DecodeSplit(line);
     if (!split.ok()) return Annotate(split.status(), place);

@@ -19,7 +19,9 @@
 #include "client/cli/sql/statement_watcher.h"
 #include "client/ddl/lexer.h"
 #include "client/sql/connection.h"
+#include "client/sql/syntax/limits.h"
 #include "client/sql/syntax/text_scanner.h"
+#include "storage/base/read_line.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -103,8 +105,8 @@ class SqlShell {
   // Each statement runs as soon as its last line has arrived.
   void RunScript(std::istream& input, const std::string& name) {
     sql::ScriptSplitter splitter;
-    for (std::string line; !stopped_ && std::getline(input, line);) {
-      splitter.AddLine(line);
+    for (std::string line; !stopped_ && ReadLine(input, sql::kMaxStatementBytes, &line);) {
+      stopped_ = !AddLine(splitter, line, name);
       while (!stopped_) {
         const std::optional<sql::StatementText> statement = splitter.Next();
         if (!statement) break;
@@ -117,7 +119,7 @@ class SqlShell {
                      "it cannot be read: " + std::generic_category().message(errno)));
       stopped_ = true;
     }
-    if (const auto last = splitter.Rest(); last && !stopped_) RunInScript(*last, name);
+    if (const auto last = stopped_ ? std::nullopt : splitter.Rest()) RunInScript(*last, name);
   }
 
   void RunPrompt() {
@@ -158,9 +160,17 @@ class SqlShell {
     return (continued ? std::string(name.size(), '.') : name) + "> ";
   }
 
+  bool AddLine(sql::ScriptSplitter& splitter, const std::string& line, const std::string& name) {
+    const absl::Status added = splitter.AddLine(line);
+    if (added.ok()) return true;
+    connection_->Fail();
+    Fail(name, added);
+    return false;
+  }
+
   // Returns false if a statement failed, which drops the rest of the line.
   bool RunTypedLine(sql::ScriptSplitter& splitter, const std::string& line) {
-    splitter.AddLine(line);
+    if (!AddLine(splitter, line, "the statement")) return false;
     while (const std::optional<sql::StatementText> statement = splitter.Next()) {
       const absl::Status status = SourceWordLength(statement->text) > 0
                                       ? Source(*statement)

@@ -29,6 +29,7 @@ inline Computed Error(std::string message, Scalar* result) {
 }
 
 // regex.cc
+Computed Like(Arguments arguments, Scalar* result);
 Computed Rlike(Arguments arguments, Scalar* result);
 Computed RegexpExtract(Arguments arguments, Scalar* result);
 Computed RegexpReplace(Arguments arguments, Scalar* result);

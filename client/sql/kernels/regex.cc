@@ -1,4 +1,4 @@
-// The functions that take a regular expression.
+// The functions that take a regular expression, and LIKE.
 
 #include <map>
 #include <vector>
@@ -10,6 +10,7 @@
 #include "client/sql/kernels/kernels.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/base/utf8.h"
 #include "storage/format/json_text.h"
 #include "storage/format/value_text.h"
 
@@ -17,6 +18,11 @@ namespace skep::sql::kernels {
 namespace {
 
 using Parts = std::vector<std::string_view>;
+
+const char* NextCharacter(const char* text) {
+  while (IsContinuationByte(text[1])) ++text;
+  return text + 1;
+}
 
 absl::StatusOr<std::shared_ptr<JavaRegex>> Search(std::string_view text,
                                                   const std::string& pattern) {
@@ -120,6 +126,38 @@ absl::StatusOr<std::string> MapAsJson(Arguments arguments) {
 }
 
 }  // namespace
+
+// After a mismatch only the last % takes more text, since it can take whatever an earlier one
+// could.
+Computed Like(Arguments arguments, Scalar* result) {
+  // Both strings end with a zero byte, so looking one byte ahead is safe.
+  const char* text = arguments[0].text.c_str();
+  const char* pattern = arguments[1].text.c_str();
+  const char* const text_end = text + arguments[0].text.size();
+  const char* const pattern_end = pattern + arguments[1].text.size();
+  const char* text_after_percent = nullptr;
+  const char* pattern_after_percent = nullptr;
+  for (int64_t steps = 100'000'000 + 100 * (text_end - text); text < text_end; --steps) {
+    if (steps == 0) return Error("LIKE needs too many steps; shorten its pattern", result);
+    // In Hive a backslash escapes only % and _.
+    const int escape = *pattern == '\\' && (pattern[1] == '%' || pattern[1] == '_') ? 1 : 0;
+    if (*pattern == '%') {
+      pattern_after_percent = ++pattern;
+      text_after_percent = text;
+      if (pattern == pattern_end) break;
+    } else if (pattern < pattern_end && (*pattern == '_' || pattern[escape] == *text)) {
+      text = *pattern == '_' ? NextCharacter(text) : text + 1;
+      pattern += 1 + escape;
+    } else if (pattern_after_percent != nullptr) {
+      text = text_after_percent = NextCharacter(text_after_percent);
+      pattern = pattern_after_percent;
+    } else {
+      return Integer(0, result);
+    }
+  }
+  while (*pattern == '%') ++pattern;
+  return Integer(pattern == pattern_end ? 1 : 0, result);
+}
 
 Computed Rlike(Arguments arguments, Scalar* result) {
   if (arguments[1].text.empty()) return Integer(0, result);

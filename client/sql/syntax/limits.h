@@ -1,7 +1,7 @@
 #pragma once
 
 // The limits on one statement, which bound the time, memory and stack that planning it takes.
-// docs/sql.md lists them.
+// docs/limits.md lists them.
 
 #include <cstddef>
 #include <string_view>
@@ -9,6 +9,8 @@
 namespace skep::sql {
 
 inline constexpr size_t kMaxStatementBytes = 64 << 20;
+inline constexpr std::string_view kTooLong =
+    "the statement is longer than 64 MiB; split it, or use LOAD DATA";
 inline constexpr size_t kMaxTokens = 5'000'000;
 // Parentheses, calls, subqueries and joins inside each other, and operators in a row.
 inline constexpr int kMaxNesting = 250;
@@ -23,6 +25,12 @@ inline constexpr std::string_view kTooManyOperators =
     "the statement has more than 100000 operators and calls; use IN, or join with a table";
 // Queries and tables.
 inline constexpr size_t kMaxSources = 20'000;
+inline constexpr std::string_view kTooManySources =
+    "the statement has more than 20000 subqueries and tables; store a part of it in a table";
+// With the subqueries of expressions, INTERSECT and EXCEPT, which DuckDB plans as joins.
+inline constexpr size_t kMaxJoins = 5'000;
+// Inner joins and filters by IN (SELECT ...). Ordering n of them can take n^4 steps.
+inline constexpr size_t kMaxInnerJoinsPerSelect = 150;
 inline constexpr size_t kMaxColumns = 20'000;
 // DuckDB plans each subquery of an expression as a further join.
 inline constexpr size_t kMaxSubqueriesPerSelect = 500;

@@ -29,11 +29,7 @@ absl::StatusOr<std::vector<ddl::Token>> CheckedTokens(std::string_view text) {
   const auto error_at = [text](size_t offset, std::string_view message) {
     return ddl::ErrorAt(ErrorReason::kInvalidRequest, text, offset, message);
   };
-  if (text.size() > kMaxStatementBytes) {
-    return error_at(0,
-                    fmt::format("the statement is longer than {} MiB; split it, or use LOAD DATA",
-                                kMaxStatementBytes >> 20));
-  }
+  if (text.size() > kMaxStatementBytes) return error_at(0, kTooLong);
   // The value of SET is any text.
   const size_t end = FirstWord(text) == "set" ? text.find('=', StatementStart(text)) : text.npos;
   if (IsValidUtf8(text)) return ddl::Tokenize(text.substr(0, end), kMaxTokens);
@@ -127,7 +123,7 @@ void Parser::Fail(size_t offset, std::string_view message, ErrorReason reason) {
 void Parser::Check(const absl::Status& status) {
   if (status.ok()) return;
   status_.Update(status);
-  while (!AtEnd()) tokens_.Take();
+  tokens_.Abandon();
 }
 
 size_t Parser::Match(std::string_view phrase, size_t ahead) const {

@@ -171,6 +171,7 @@ class Parser {
   std::vector<size_t> unqualified_tables_;
   std::map<size_t, ItemText> positional_keys_;
   std::vector<ConstraintClause> constraints_;
+  size_t sources_ = 0;  // queries and tables
   bool has_star_ = false;
   bool names_files_ = false;  // the statement has kFileNameColumn
   int depth_ = 0;

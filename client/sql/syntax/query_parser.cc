@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <absl/strings/numbers.h>
+#include <fmt/format.h>
 
 #include "client/ddl/constraints.h"
 #include "client/sql/syntax/limits.h"
@@ -119,8 +120,6 @@ std::vector<Source> Parser::TakeWith() {
     Expect(")");
     definition.uses = std::make_shared<int>(0);
     common_tables_.push_back(definition);
-    if (common_tables_.size() > kMaxSources)
-      Fail(definition.name.offset, "WITH defines too many names; store some results in tables");
   } while (Try(","));
   return definitions;
 }
@@ -141,8 +140,12 @@ Query Parser::TakeSetOperations() {
       operation.inputs.push_back(std::move(left));
       left = std::move(operation);
     }
-    if (name.starts_with("EXCEPT") && left.inputs.size() > kMaxHeight)
-      Fail(start, "too many EXCEPTs follow each other; subtract the UNION ALL of the queries");
+    if (!name.starts_with("UNION") && left.inputs.size() > kMaxHeight) {
+      Fail(start,
+           fmt::format("more than {} {}s follow each other; store a part of the result in a table",
+                       kMaxHeight,
+                       name));
+    }
     left.inputs.push_back(TakeQueryTerm());
   }
 }
@@ -153,6 +156,7 @@ Query Parser::TakeQueryTerm() {
     Expect(")");
     return query;
   }
+  if (++sources_ > kMaxSources) Fail(offset(), kTooManySources);
   if (Try("FROM")) {
     const Source from = TakeFrom();
     return TakeSelect(&from);
@@ -322,6 +326,7 @@ Source Parser::TakeSource() {
   if (At("TABLE_CHANGES") && At("(", 1)) {
     TakeTableChanges(&source);
   } else if (!Try("(")) {
+    if (++sources_ > kMaxSources) Fail(offset(), kTooManySources);
     source.name = TakeName();
     const auto definition = std::ranges::find(
         common_tables_.rbegin(), common_tables_.rend(), source.name.table, &Source::alias);

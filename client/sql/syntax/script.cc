@@ -4,7 +4,9 @@
 #include <utility>
 
 #include <absl/strings/ascii.h>
+#include <fmt/format.h>
 
+#include "client/sql/syntax/limits.h"
 #include "storage/base/text.h"
 #include "storage/base/utf8.h"
 #include "storage/model/errors.h"
@@ -14,19 +16,31 @@ namespace skep::sql {
 absl::Status StatementText::Relocate(const absl::Status& error) const {
   ErrorMetadata metadata = MetadataOf(error);
   std::string message = MessageOf(error);
-  const std::string prefix = "line " + metadata["line"];
+  const auto place = [&] { return "line " + metadata["line"] + ", column " + metadata["column"]; };
+  const std::string prefix = place();
   const std::optional<int64_t> line = ParseInt64(metadata["line"]);
-  if (!line || !message.starts_with(prefix)) return error;
+  const std::optional<int64_t> column = ParseInt64(metadata["column"]);
+  if (!line || !column || !message.starts_with(prefix)) return error;
   metadata["line"] = std::to_string(*line + first_line - 1);
-  message.replace(0, prefix.size(), "line " + metadata["line"]);
+  if (*line == 1) metadata["column"] = std::to_string(*column + first_column - 1);
+  message.replace(0, prefix.size(), place());
   return MakeError(ReasonOf(error), message, std::move(metadata));
 }
 
-void ScriptSplitter::AddLine(std::string_view line) {
+absl::Status ScriptSplitter::AddLine(std::string_view line) {
+  scanned_ -= start_;
+  buffer_.erase(0, std::exchange(start_, 0));
+  if (buffer_.size() + line.size() > kMaxStatementBytes) {
+    const int64_t number = first_line_ + (buffer_.starts_with('\n') ? 1 : 0);
+    return MakeError(ErrorReason::kInvalidRequest,
+                     fmt::format("line {}: {}", number, kTooLong),
+                     {{"field", "text"}});
+  }
   if (!incomplete()) line = WithoutByteOrderMark(line);
   if (line.ends_with('\r')) line.remove_suffix(1);
   std::ranges::replace_copy(line, std::back_inserter(buffer_), '\r', '\n');
   buffer_.push_back('\n');
+  return absl::OkStatus();
 }
 
 bool ScriptSplitter::AtStatementEnd() const {
@@ -39,8 +53,9 @@ bool ScriptSplitter::AtStatementEnd() const {
 
 void ScriptSplitter::BlankHashComment() {
   if (buffer_[scanned_] != '#' || !scanner_.outside()) return;
-  const size_t before = std::string_view{buffer_}.substr(0, scanned_).find_last_not_of(" \t");
-  if (before != std::string::npos && buffer_[before] != '\n') return;
+  const std::string_view before = std::string_view{buffer_}.substr(start_, scanned_ - start_);
+  const size_t last = before.find_last_not_of(" \t");
+  if (last != std::string::npos && before[last] != '\n') return;
   for (size_t at = scanned_; buffer_[at] != '\n'; ++at) buffer_[at] = ' ';
 }
 
@@ -74,11 +89,12 @@ std::optional<StatementText> ScriptSplitter::Rest() {
 }
 
 StatementText ScriptSplitter::Cut(size_t end) {
-  StatementText statement{buffer_.substr(0, end), first_line_};
+  StatementText statement{buffer_.substr(start_, end - start_), first_line_, first_column_};
   first_line_ += std::ranges::count(statement.text, '\n');
   const size_t line_start = statement.text.rfind('\n') + 1;
-  scanned_ = CharacterCount(statement.text.substr(line_start));
-  buffer_.replace(0, end, scanned_, ' ');
+  if (line_start > 0) first_column_ = 1;
+  first_column_ += CharacterCount(std::string_view{statement.text}.substr(line_start));
+  start_ = scanned_ = end;
   scanner_ = TextScanner();
   has_tokens_ = ends_with_line_ = false;
   return statement;

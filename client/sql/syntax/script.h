@@ -13,11 +13,11 @@ namespace skep::sql {
 
 // One statement of a script, without its semicolon.
 struct StatementText {
-  // Starts at the beginning of a line; an earlier statement on that line is replaced by spaces.
   std::string text;
   int64_t first_line = 1;
+  int64_t first_column = 1;  // in characters
 
-  // Turns the line number of an error in `text` into that of the script.
+  // Turns the place of an error in `text` into that of the script.
   absl::Status Relocate(const absl::Status& error) const;
 };
 
@@ -25,7 +25,9 @@ struct StatementText {
 // a comment, and a command that starts with ! ends with its line. Thread-compatible.
 class ScriptSplitter {
  public:
-  void AddLine(std::string_view line);
+  // Errors: kInvalidRequest past kMaxStatementBytes. The script cannot go on then, because the
+  // statement's end is unknown.
+  absl::Status AddLine(std::string_view line);
   // Returns the next statement that a semicolon has ended. Empty statements are skipped.
   std::optional<StatementText> Next();
   // At the end of the script: returns the last statement if it has no semicolon.
@@ -37,11 +39,13 @@ class ScriptSplitter {
   bool AtStatementEnd() const;
   // Replaces a comment that starts with # by spaces.
   void BlankHashComment();
-  // Removes the text before `end`.
+  // Takes the text before `end`.
   StatementText Cut(size_t end);
 
   std::string buffer_;
+  size_t start_ = 0;  // what comes before it has been taken
   int64_t first_line_ = 1;
+  int64_t first_column_ = 1;
   size_t scanned_ = 0;
   TextScanner scanner_;
   bool has_tokens_ = false;

@@ -39,7 +39,8 @@ bool CheckListNesting(const Site& site, const HiveType& type) {
 }
 
 Budget::Level::Level(Budget& budget, const Site& site, bool is_query)
-    : budget_(budget), is_query_(is_query) {
+    : budget_(budget), is_query_(is_query), outer_inner_joins_(budget.inner_joins_) {
+  if (is_query_) budget_.inner_joins_ = 0;
   if (is_query_) ++budget_.query_depth_;
   if (++budget_.height_ <= kMaxExpandedHeight && budget_.query_depth_ <= kMaxNesting + 1) return;
   site.Fail(fmt::format(
@@ -48,6 +49,7 @@ Budget::Level::Level(Budget& budget, const Site& site, bool is_query)
 }
 
 Budget::Level::~Level() {
+  if (is_query_) budget_.inner_joins_ = outer_inner_joins_;
   if (is_query_) --budget_.query_depth_;
   --budget_.height_;
 }
@@ -67,10 +69,21 @@ void Budget::AddCall(const Site& site, const Value& result) {
 }
 
 void Budget::AddSource(const Site& site) {
-  if (++sources_ <= kMaxSources) return;
-  site.Fail(fmt::format(
-      "the statement has more than {} subqueries and tables; store a part of it in a table",
-      kMaxSources));
+  if (++sources_ > kMaxSources) site.Fail(kTooManySources);
+}
+
+void Budget::AddJoin(const Site& site, bool inner) {
+  if (inner && ++inner_joins_ > kMaxInnerJoinsPerSelect) {
+    site.Fail(
+        fmt::format("this SELECT has more than {} inner joins and IN subqueries; move some into a "
+                    "subquery in FROM",
+                    kMaxInnerJoinsPerSelect));
+  }
+  if (++joins_ <= kMaxJoins) return;
+  site.Fail(
+      fmt::format("the statement has more than {} joins, subqueries in expressions, INTERSECTs and "
+                  "EXCEPTs; store a part of it in a table",
+                  kMaxJoins));
 }
 
 void Budget::AddColumns(const Site& site, size_t count) {

@@ -23,6 +23,7 @@ class Budget {
    private:
     Budget& budget_;
     const bool is_query_;
+    const size_t outer_inner_joins_;
   };
 
   // A literal or a name, or other text that is copied into the translation.
@@ -31,6 +32,8 @@ class Budget {
   void AddCall(const Site& site, const Value& result);
   // A query or a table.
   void AddSource(const Site& site);
+  // A join, or what DuckDB plans as one. It chooses the order of those that are `inner`.
+  void AddJoin(const Site& site, bool inner);
   // A list of columns.
   void AddColumns(const Site& site, size_t count);
 
@@ -42,6 +45,8 @@ class Budget {
   size_t bytes_ = 0;
   size_t operators_ = 0;
   size_t sources_ = 0;
+  size_t joins_ = 0;
+  size_t inner_joins_ = 0;  // of the innermost query
 };
 
 }  // namespace skep::sql

@@ -453,6 +453,9 @@ Value Translator::TranslateSubquery(const Expression& expression, Scope& scope) 
     return site.Fail(
         fmt::format("this SELECT has more than {} subqueries; use joins", kMaxSubqueriesPerSelect));
   }
+  budget_.AddJoin(
+      site,
+      expression.kind == Expression::Kind::kInSubquery && scope.conjuncts.contains(&expression));
   ++variables_;
   ++nonlocal_;
   const bool exists = expression.kind == Expression::Kind::kExists;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include "client/sql/kernels/kernels.h"
@@ -15,25 +16,24 @@ namespace {
 
 using enum TypeKind;
 
-// In Hive a backslash escapes only % and _.
-Computed LikePattern(kernels::Arguments arguments, Scalar* escaped) {
-  const std::string_view pattern = arguments[0].text;
-  std::string result;
-  for (size_t i = 0; i < pattern.size(); ++i) {
-    const std::string_view rest = pattern.substr(i);
-    if (rest[0] == '\\' && !rest.starts_with("\\%") && !rest.starts_with("\\_")) result += '\\';
-    result += rest[0];
-  }
-  return kernels::Text(std::move(result), escaped);
+// DuckDB is fast for plain text between %s. Otherwise it tries every position for every %.
+bool DuckdbMatchesQuickly(std::string_view pattern) {
+  constexpr size_t kMaxPatternBytes = 100;
+  if (pattern.ends_with('%')) pattern.remove_suffix(1);
+  const bool plain =
+      pattern.find_first_of("_\\") == pattern.npos && pattern.find('\0') == pattern.npos;
+  return pattern.size() <= kMaxPatternBytes && (plain || std::ranges::count(pattern, '%') <= 1);
 }
 
 Value Like(const Call& call) {
-  const Value pattern =
-      call.site.Call("like_pattern", {call.As(1, kString)}, {kString}, LikePattern);
-  // DuckDB optimizes only patterns without ESCAPE.
-  const bool plain = pattern.literal && pattern.literal->text.find('\\') == std::string::npos;
-  return Expand(plain ? "{0} LIKE {1}" : "{0} LIKE {1} ESCAPE '\\'",
-                {call.As(0, kString), pattern},
+  const Value text = call.As(0, kString), pattern = call.As(1, kString);
+  if (!pattern.literal || !DuckdbMatchesQuickly(pattern.literal->text))
+    return call.site.Call("like", {text, pattern}, {kBoolean}, kernels::Like);
+  // In Hive a backslash escapes only % and _. DuckDB optimizes only patterns without ESCAPE.
+  const std::string escaped =
+      absl::StrReplaceAll(pattern.literal->text, {{"\\%", "\\%"}, {"\\_", "\\_"}, {"\\", "\\\\"}});
+  return Expand(escaped.find('\\') == escaped.npos ? "{0} LIKE {1}" : "{0} LIKE {1} ESCAPE '\\'",
+                {text, StringLiteral(escaped)},
                 {kBoolean});
 }
 

@@ -365,6 +365,8 @@ Relation Translator::TranslateValues(const Query& query,
 Relation Translator::TranslateSetOperation(const Query& query, Scope* outer) {
   std::vector<From> inputs;
   for (const Query& input : query.inputs) {
+    if (!inputs.empty() && !query.set_operator.starts_with("UNION"))
+      budget_.AddJoin(At(input.offset), /*inner=*/false);
     inputs.push_back(AsSubquery(TranslateQuery(input, outer), {}));
     if (inputs.back().columns.size() == inputs[0].columns.size()) continue;
     At(input.offset)

@@ -188,6 +188,9 @@ Translator::From Translator::TranslateJoin(const Source& join, Scope* outer) {
   const size_t middle = scans_.size();
   From right = TranslateSource(join.inputs[1], outer);
   const size_t end = scans_.size();
+  budget_.AddJoin(At(join.name.offset),
+                  join.join == JoinKind::kInner || join.join == JoinKind::kSemi ||
+                      join.join == JoinKind::kAnti);
   std::string condition = MergeUsingColumns(join, &left, &right);
   From result{.columns = left.columns};
   result.columns.insert(result.columns.end(), right.columns.begin(), right.columns.end());

@@ -28,7 +28,7 @@ TEST(ScriptSplitter, EndsAStatementOnlyAtASemicolonOutsideQuotesAndComments) {
     ScriptSplitter splitter;
     std::vector<std::string> found;
     for (const std::string_view line : SplitText(script, '\n')) {
-      splitter.AddLine(line);
+      ASSERT_TRUE(splitter.AddLine(line).ok());
       while (const auto next = splitter.Next()) found.emplace_back(TrimBlanks(next->text));
     }
     if (const auto rest = splitter.Rest()) found.emplace_back(TrimBlanks(rest->text));

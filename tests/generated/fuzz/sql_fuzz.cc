@@ -81,7 +81,7 @@ int FuzzSql(const uint8_t* data, size_t size) {
   };
   sql::ScriptSplitter splitter;
   for (const std::string_view line : SplitText(AsText(data, size), '\n')) {
-    splitter.AddLine(line);
+    if (!splitter.AddLine(line).ok()) return 0;
     while (const std::optional<sql::StatementText> statement = splitter.Next()) run(*statement);
   }
   if (const std::optional<sql::StatementText> statement = splitter.Rest()) run(*statement);

@@ -1,4 +1,4 @@
-"""Large statements run, and those past a limit of docs/sql.md are refused with a short message."""
+"""Large statements run, and those past a limit of docs/limits.md are refused with a short message."""
 
 from tests.support.sql.sql_harness import SqlTest
 
@@ -75,7 +75,7 @@ class LimitTest(SqlTest):
             ("more than 20000 subqueries", "SELECT " + nested("(SELECT @ a ORDER BY -a)", 30, "1")),
             ("more than 500 subqueries", "SELECT " + ", ".join(["(SELECT 1)"] * 501)),
             ("more than 20000 subqueries and tables", " UNION ALL ".join(["SELECT 1"] * 20_001)),
-            ("too many EXCEPTs", " EXCEPT ".join(["SELECT 1"] * 502)),
+            ("more than 500 EXCEPTs", " EXCEPT ".join(["SELECT 1"] * 502)),
             ("more than 20000 columns", chain("SELECT *, * FROM @", 40)),
             ("more than 10000 fields", chain("SELECT (k, k) k FROM @", 40)),
             ("ROLLUP takes at most 64", "SELECT 1 FROM t GROUP BY " + "k, " * 64 + "k WITH ROLLUP"),
