@@ -44,6 +44,21 @@ class Writes(SparkTest):
         self.refuses("bucket_00000.*checksum", f"SELECT * FROM {table}")
         self.fails("bucket_00000", "check", self.location(table))
 
+    def test_staged_files_are_no_more_open_than_their_partition(self):
+        rows = "VALUES (1, 'open'), (2, 'own:er'), (3, 'group')"
+        table = self.table("(k int) PARTITIONED BY (p string)", f"INSERT INTO $ {rows}")
+        directory, group = self.location(table), 1 if os.geteuid() == 0 else os.getegid()
+        directory.chmod(0o755)
+        for name, mode in ("p=open", 0o755), ("p=own%3Aer", 0o700), ("p=group", 0o750):
+            (directory / name).chmod(mode)
+        os.chown(directory / "p=group", -1, group)
+        self.sql(f"INSERT INTO {table} {rows}, (4, 'new')")
+        # A file keeps the access that it had in the write's directory.
+        files = {file.parent.parent.name: file.stat() for file in directory.glob("*/delta_0000002_*/bucket_*")}
+        self.assertEqual({name: file.st_mode & 0o777 for name, file in files.items()},
+                         {"p=open": 0o644, "p=own%3Aer": 0o600, "p=group": 0o640, "p=new": 0o644})
+        self.assertEqual(files["p=group"].st_gid, group)
+
     def test_overwrites(self):
         table = self.table("(k int) PARTITIONED BY (p int, q string)", "INSERT INTO $ VALUES (1, 1, 'a'), (2, 1, 'b'), (3, 2, 'a')")
         self.sql(f"INSERT OVERWRITE {table} PARTITION (p = 2, q = 'a') SELECT sum(k) FROM {table}")

@@ -8,7 +8,6 @@ import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.StreamCapabilities;
-import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.util.PureJavaCrc32C;
 import org.apache.spark.util.Utils;
 import skep.spark.rpc.SkepException;
@@ -28,7 +27,8 @@ final class StagedOutput extends CheckedOutputStream {
     this.file = file;
   }
 
-  static StagedOutput create(Storage storage, BeginWriteResponse write, String name) throws IOException {
+  /** {@code partition} is the name of the one whose rows it gets, or empty. */
+  static StagedOutput create(Storage storage, BeginWriteResponse write, String name, String partition) throws IOException {
     Path path = storage.path(write.getDirectory(), name);
     FileSystem fs = storage.fileSystem(path);
     if (!fs.exists(new Path(path.getParent(), write.getMarker()))) {
@@ -37,9 +37,7 @@ final class StagedOutput extends CheckedOutputStream {
     }
     StagedOutput output = new StagedOutput(name, fs.create(path, false));
     // As for all of Skep's files, the directory decides instead of a umask.
-    if (fs.getUri().getScheme().matches(".*hdfs|viewfs")) {
-      fs.setPermission(path, fs.getFileStatus(path.getParent()).getPermission().applyUMask(new FsPermission("111")));
-    }
+    Access.inherit(fs, path, partition);
     return output;
   }
 

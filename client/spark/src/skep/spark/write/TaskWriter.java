@@ -126,7 +126,7 @@ final class TaskWriter implements DeltaWriter<InternalRow> {
   private void beginFile(int bucket, int statement) throws IOException {
     Definition table = job.table;
     file = StagedFile.newBuilder().addAllPartitionValues(partition).setBucket(bucket).setStatementId(statement);
-    output = StagedOutput.create(job.storage, job.write, attempt + "-" + result.getFilesCount());
+    output = StagedOutput.create(job.storage, job.write, attempt + "-" + result.getFilesCount(), table.partitionNamed(partition));
     rows = 0;
     int[] ordinals = job.rules.ordinals(Arrays.asList(table.data().fieldNames()));
     int property = 1 << 29 | bucket << 16 | statement;  // version 1 of Hive's BucketCodec
@@ -147,7 +147,7 @@ final class TaskWriter implements DeltaWriter<InternalRow> {
   @Override
   public void delete(InternalRow metadata, InternalRow id) throws IOException {
     if (deleteEncoder == null) {
-      deleteOutput = StagedOutput.create(job.storage, job.write, attempt + "-deletes");
+      deleteOutput = StagedOutput.create(job.storage, job.write, attempt + "-deletes", "");
       int[] ordinals = {0, 1, 2, 3};
       deleteEncoder = new OrcEncoder(deleteOutput, job.write, TypeDescription.fromString(DELETES), ordinals, null);
     }
