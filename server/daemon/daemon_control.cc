@@ -7,7 +7,6 @@
 
 #include "server/daemon/daemon.h"
 #include "server/daemon/security.h"
-#include "server/daemon/unix_socket.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -97,7 +96,6 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   monitor_.reset();
   uses_storage_ = false;
   server_->Stop(deadline);
-  RemoveUnixSockets(settings_.server.listen);
   store_.reset();  // the rest stays for Hurry, which may come at any time
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.MonoNow() - begin);
   Log(LogLevel::kInfo, "daemon.stopped", {{"took_ms", took.count()}});

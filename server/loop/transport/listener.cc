@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <memory>
@@ -77,7 +78,10 @@ absl::StatusOr<std::string> Listener::Listen(const std::string& endpoint,
     sockaddr_un address{.sun_family = AF_UNIX};
     endpoint.copy(address.sun_path, sizeof(address.sun_path) - 1, endpoint.find(':') + 1);
     error = AddSocket(reinterpret_cast<sockaddr*>(&address), sizeof(address), sockets_);
-    if (error == 0) return endpoint;
+    if (error == 0) {
+      paths_.emplace_back(address.sun_path);
+      return endpoint;
+    }
   } else {
     auto [host, port] = SplitAddress(endpoint);
     // As in gRPC, either wildcard stands for both families, where the host has IPv6.
@@ -107,6 +111,7 @@ void Listener::Stop() {
   for (const fs::UniqueFd& socket : sockets_) ::shutdown(socket.get(), SHUT_RDWR);
   if (thread_.joinable()) thread_.join();
   sockets_.clear();
+  for (const std::string& path : std::exchange(paths_, {})) ::unlink(path.c_str());
 }
 
 void Listener::AcceptConnections(const std::function<void(fs::UniqueFd)>& adopt) {

@@ -22,12 +22,14 @@ class Listener {
   absl::StatusOr<std::string> Listen(const std::string& endpoint, const std::string& setting);
   // Calls `adopt` on a thread of its own, with each connection's non-blocking descriptor.
   void Start(std::function<void(fs::UniqueFd)> adopt);
+  // Also removes the Unix sockets.
   void Stop();
 
  private:
   void AcceptConnections(const std::function<void(fs::UniqueFd)>& adopt);
 
   std::vector<fs::UniqueFd> sockets_;
+  std::vector<std::string> paths_;
   std::thread thread_;
 };
 

@@ -152,7 +152,7 @@ class TlsTest(GroupTest):
         for daemon in self.daemons:
             make_certificate(self.home, daemon.name, "ca", alt_name=f"IP:{daemon.endpoint.split(':')[0]}")
             daemon.settings.update({"tls.cert-file": self.home / f"{daemon.name}.crt",
-                                    "tls.key-file": self.home / f"{daemon.name}.key"})
+                                    "tls.key-file": self.home / f"{daemon.name}.key", "auth.trusted": "127.0.0.1"})
         self.flags = ["--tls-ca", str(self.home / "ca.crt")]
         self.start()
         session = self.session()

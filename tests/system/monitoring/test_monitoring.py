@@ -18,7 +18,7 @@ class EndpointTest(MonitorTest):
         done = run([SKEPD, "--server.listen", f"unix:{self.home}/other/socket", "--store.path",
                     self.home / "other/skep.db", "--store.reserve", "1MiB", "--monitor.listen", self.url()[7:]])
         self.assertEqual(done.returncode, 69)
-        self.assertIn("choose another monitor.listen", done.stderr)
+        self.assertIn("in use; change monitor.listen", done.stderr)
 
     def test_transactions_are_counted_and_logged(self):
         self.sql("CREATE TABLE t (k int)")
