@@ -28,16 +28,17 @@ using google::protobuf::Message;
 constexpr int64_t kMaxRefusalsPerSecond = 100;
 constexpr size_t kMaxTargetBytes = 2000;
 constexpr std::string_view kTargetFields[] = {
-    "alterations",  "compaction_id", "drop",     "dropped_partitions",
-    "first_txn_id", "force",         "location", "lock_id",
-    "lock_ids",     "min_age",       "name",     "new_name",
-    "partition",    "partitions",    "purge",    "seconds",
-    "successor",    "table",         "txn_id",   "txn_ids",
-    "user"};
+    "alterations",  "compaction_id", "drop",      "dropped_partitions",
+    "first_txn_id", "force",         "from",      "location",
+    "lock_id",      "lock_ids",      "min_age",   "move",
+    "name",         "new_name",      "partition", "partitions",
+    "purge",        "seconds",       "successor", "table",
+    "to",           "txn_id",        "txn_ids",   "user",
+    "write_set",    "writes"};
 
 // `index` is -1 for a field that is not repeated.
 std::string FieldText(const Message& message, const FieldDescriptor* field, int index) {
-  if (field->name() == "location") {
+  if (field->name() == "location" || field->name() == "from" || field->name() == "to") {
     return '"' + fs::PrintableLocation(message.GetReflection()->GetString(message, field)) + '"';
   }
   if (field->message_type() == nullptr) {

@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 
+#include "proto/skep/v1/admin_service.pb.h"
 #include "proto/skep/v1/table_service.pb.h"
 #include "proto/skep/v1/transaction_service.pb.h"
 
@@ -55,9 +56,18 @@ std::string Show(const Parts& parts, const std::string& name) {
   const auto found = parts.find(name);
   if (found == parts.end()) return "none";
   const std::string& value = found->second;
-  const std::string words = name.starts_with("property ") ? AsciiLower(name + value) : "";
-  for (const char* word :
-       {"password", "passwd", "pwd", "secret", "token", "credential", ".key", "_key", "apikey"}) {
+  std::string words = name.starts_with("property ") ? AsciiLower(name + value) : "";
+  std::erase_if(words, [](char c) { return c == '.' || c == '_' || c == '-'; });
+  for (const char* word : {"password",
+                           "passwd",
+                           "pwd",
+                           "secret",
+                           "token",
+                           "credential",
+                           "accesskey",
+                           "accountkey",
+                           "privatekey",
+                           "apikey"}) {
     if (words.find(word) != words.npos) return "***";
   }
   const std::string shown = fs::PrintableLocation(value);
@@ -89,6 +99,8 @@ DefinitionChanges::DefinitionChanges(const google::protobuf::Message& request,
     add(update->name());
   if (const auto* set = dynamic_cast<const v1::SetTablePropertiesRequest*>(&request))
     add(set->name());
+  if (const auto* move = dynamic_cast<const v1::MoveTableRequest*>(&request))
+    add(move->move().table());
   if (const auto* commit = dynamic_cast<const v1::CommitTransactionRequest*>(&request)) {
     for (const v1::TableAlteration& alteration : commit->alterations()) add(alteration.table());
   }

@@ -247,12 +247,20 @@ class Audit(OpenDaemon):
             ("ALTER TABLE d.t SET TBLPROPERTIES ('team'='b')", "d.t property team: 'a' -> 'b'"),
             ("ALTER TABLE d.t UNSET TBLPROPERTIES ('old')", "d.t property old: 'x' -> none"),
             ("ALTER TABLE d.t SET TBLPROPERTIES ('jdbc.password'='sesame2')", "d.t property jdbc.password: *** -> ***"),
+            ("ALTER TABLE d.t SET TBLPROPERTIES ('sort.key'='k')", "d.t property sort.key: none -> 'k'"),
+            ("ALTER TABLE d.t SET TBLPROPERTIES ('fs.s3a.access.key'='sesame')", "access.key: none -> ***"),
             ("ALTER TABLE d.t RENAME TO d.u", "d.t name: 'd.t' -> 'd.u'"),
             ("ALTER DATABASE d SET DBPROPERTIES ('team'='c')", "d property team: none -> 'c'"),
         ):
             before = len(self.audit())
             self.ctl("sql", statement)
             self.assertIn(change, "; ".join(event["changes"] for event in self.audit()[before:]))
+        old, new = self.location("d.t"), self.home / "warehouse/moved"
+        self.ctl("move", "table", "d.u", new)
+        self.assertIn(f"d.u location: '{old}' -> '{new}'", "; ".join(event["changes"] for event in self.audit()))
+        self.ctl("sql", "CREATE TABLE p (k int) PARTITIONED BY (p int); INSERT INTO p VALUES (1, 1); "
+                        "ALTER TABLE p PARTITION (p = 1) RENAME TO PARTITION (p = 2)")
+        self.assertRegex(self.audit()[-1]["target"], '"p=2".*dropped_partitions="p=1"')
         self.assertEqual({(event["user"], event["authentication"]) for event in self.audit()},
                          {(run(["id", "-un"]).stdout.strip(), "peer")})
         self.assertNotIn("sesame", (self.home / "audit").read_text())
