@@ -161,6 +161,11 @@ absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
   return absl::OkStatus();
 }
 
+absl::Status DirectoryMirror::CheckDestination(const Tree& copy) {
+  SKEP_RETURN_IF_ERROR(CheckNoLinks(copy));
+  return fs::CheckReadersCanStay(fs_, options_.from, options_.to);
+}
+
 absl::Status DirectoryMirror::CompareAndAsk(const Tree& source, const Tree& copy) {
   SKEP_RETURN_IF_ERROR(Compare(source, copy));
   for (const auto& [name, info] : copy) {
@@ -334,7 +339,7 @@ absl::StatusOr<bool> DirectoryMirror::Update() {
   absl::StatusOr<Tree> copy = ListTree(options_.to);
   if (absl::IsNotFound(copy.status()) && !claimed_) copy = Tree();
   SKEP_RETURN_IF_ERROR(copy.status());
-  if (!claimed_) SKEP_RETURN_IF_ERROR(CheckNoLinks(*copy));
+  if (!claimed_) SKEP_RETURN_IF_ERROR(CheckDestination(*copy));
   SKEP_RETURN_IF_ERROR(CompareAndAsk(source, *copy));
   if (!claimed_) SKEP_RETURN_IF_ERROR(Claim(source, *copy));
   SKEP_ASSIGN_OR_RETURN(const bool removed, RemoveDiffering(source, *copy));

@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include <fmt/format.h>
+
 #include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -36,10 +38,30 @@ Permissions Intersect(Permissions a, Permissions b) {
   return {.owner = a.owner, .group = a.group, .mode = (a.mode & 07700) | members << 3};
 }
 
+// Of a directory that only has to be searched.
+Permissions AsPassage(Permissions one) {
+  one.mode = (one.mode & 07700) | (one.mode & 011) * 07;
+  one.acl_floor = (one.acl_floor & 01) * 07;
+  return one;
+}
+
+// Whether a directory above `place` keeps out the same users as `passage`.
+bool IsBehindTheLike(FileSystem& fs, const std::string& place, const Permissions& passage) {
+  for (std::string dir = place; !dir.empty() && dir != ParentPath(dir);) {
+    dir = ParentPath(dir);
+    const Permissions above = AsPassage(fs.GetPermissions(dir).value_or(Permissions()));
+    if (AdmitTheSame(above, passage) && (above.owner == passage.owner || MemberBits(above) != 0))
+      return true;
+  }
+  return false;
+}
+
 // Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
+// `conflict` gets a directory that leaves only the owner because it admits another group.
 absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
                                         const std::vector<std::string>& sources,
-                                        const std::string& target) {
+                                        const std::string& target,
+                                        std::string* conflict = nullptr) {
   if (IsInCloud(target) || !fs.CapabilitiesAt(target).permissions) return Permissions();
   const std::string place = Locate(fs, target).spelling();
   std::set<std::string> read, seen;
@@ -58,21 +80,26 @@ absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
   };
   if (!gates.empty()) SKEP_RETURN_IF_ERROR(ParallelFor(RequestLimit(gates[0]), gates.size(), get));
   Permissions readers;
+  int group_write = 0;
   for (size_t i = 0; i < gates.size(); ++i) {
+    const bool is_source = read.contains(gates[i]);
     Permissions gate = found[i].value_or(Permissions());
-    if (!read.contains(gates[i])) {  // it only has to be searched
-      gate.mode = (gate.mode & 07700) | (gate.mode & 011) * 07;
-      gate.acl_floor = (gate.acl_floor & 01) * 07;
-    }
+    if (!is_source) gate = AsPassage(gate);
+    if (is_source && found[i].ok()) group_write |= gate.mode & 020;
     if (IsOpenToAll(gate)) {
       if (IsOpenToAll(readers) && i == 0) readers = gate;
       continue;
     }
     if (IsUri(gates[i]) != IsUri(place)) gate = {.mode = 0700};  // its users are unknown there
+    if (!is_source && IsBehindTheLike(fs, place, gate)) continue;
     if (gate.owner != readers.owner && (read.size() > 1 || MemberBits(gate) == 0))
       readers.owner.clear();
+    const bool both_shared = (readers.mode & 077) != 0 && (gate.mode & 077) != 0;
     readers = Intersect(readers, gate);
+    if (conflict != nullptr && both_shared && (readers.mode & 077) == 0) *conflict = gates[i];
   }
+  // Colleagues and the daemon go on writing through the group that is left.
+  if ((readers.mode & 050) == 050) readers.mode |= group_write;
   return readers;
 }
 
@@ -93,10 +120,13 @@ absl::Status CloseTo(FileSystem& fs,
   wanted.mode |= own.mode & 02700;
   if (fs.SetPermissions(path, wanted).ok()) return absl::OkStatus();
   // The group may be one that this user cannot give.
-  return Annotate(fs.SetPermissions(path, {.mode = own.mode & 0700}),
-                  "the rows would be readable by more users than they are now; run this as the "
-                  "owner of " +
-                      Printable(path) + ", or give that the permissions of their table");
+  absl::Status closed = fs.SetPermissions(path, {.mode = own.mode & 0700});
+  if (ReasonOf(closed) != ErrorReason::kStorageUnwritable) return closed;
+  return MakeError(ErrorReason::kStorageUnwritable,
+                   "cannot change the permissions of " + Printable(path) +
+                       ", where more users could read the rows than can now; run this as its "
+                       "owner, or give it the permissions of their table",
+                   MetadataOf(closed));
 }
 
 }  // namespace
@@ -107,6 +137,20 @@ absl::Status LimitAccess(FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir));
   if (!IsOpenToAll(readers)) SKEP_RETURN_IF_ERROR(fs.CreateDirectories(dir));
   return CloseTo(fs, dir, readers, /*may_replace=*/true);
+}
+
+absl::Status CheckReadersCanStay(FileSystem& fs, const std::string& from, const std::string& to) {
+  std::string conflict;
+  SKEP_RETURN_IF_ERROR(FindReaders(fs, {from}, to, &conflict).status());
+  if (conflict.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   fmt::format("{} and {} admit different groups, and {} could admit only one of "
+                               "them; give a directory above it the group and mode of {}",
+                               Printable(from),
+                               Printable(conflict),
+                               Printable(to),
+                               Printable(conflict)),
+                   {{"path", to}});
 }
 
 absl::Status CreateOutputDirectory(FileSystem& fs,

@@ -20,8 +20,12 @@ absl::Status LimitAccess(FileSystem& fs,
                          const std::string& dir,
                          const std::vector<std::string>& sources);
 
-// The same for output that is no table, which is always created. Locally, new directories follow
-// the umask instead of their parent.
+// Errors: kLocationNotAllowed if LimitAccess would leave only the owner, although others may read
+// `from`, because no single group stands for them.
+absl::Status CheckReadersCanStay(FileSystem& fs, const std::string& from, const std::string& to);
+
+// As LimitAccess, for output that is no table, which is always created. Locally, new directories
+// follow the umask instead of their parent.
 absl::Status CreateOutputDirectory(FileSystem& fs,
                                    const std::string& dir,
                                    const std::vector<std::string>& sources);

@@ -138,9 +138,13 @@ absl::Status PlanScans(Context& context, std::deque<TableScan>& scans) {
   return absl::OkStatus();
 }
 
-void AddDirectoriesRead(const Plan& plan, std::vector<std::string>& directories) {
+void AddDirectoriesRead(Context& context, const Plan& plan, std::vector<std::string>& directories) {
   for (const TableScan& scan : plan.scans) {
-    if (scan.table.temporary && IsTransactional(scan.table.kind)) continue;  // the session's own
+    if (scan.table.temporary && IsTransactional(scan.table.kind)) {
+      const auto& sources = context.transactions.temporary().SourcesOf(scan.table.id);
+      directories.insert(directories.end(), sources.begin(), sources.end());
+      continue;
+    }
     directories.push_back(scan.table.location);
     for (const client::Split& split : scan.splits) {
       for (const auto& [name, pieces] : split.partitions) {
@@ -150,6 +154,13 @@ void AddDirectoriesRead(const Plan& plan, std::vector<std::string>& directories)
       }
     }
   }
+}
+
+void NoteSources(Context& context, const Plan& plan, const client::TableInfo& target) {
+  if (!target.temporary) return;
+  std::vector<std::string> read;
+  AddDirectoriesRead(context, plan, read);
+  context.transactions.temporary().SourcesOf(target.id).insert(read.begin(), read.end());
 }
 
 }  // namespace skep::sql

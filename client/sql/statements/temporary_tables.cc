@@ -20,6 +20,7 @@ absl::Status TemporaryTables::Create(client::TableInfo table) {
 absl::Status TemporaryTables::Drop(const TableName& name) {
   const client::TableInfo table = *tables_->Find(name);
   tables_->Remove(name);
+  sources_.erase(table.id);
   return table.kind == TableKind::kExternal ? absl::OkStatus() : fs_.RemoveTree(table.location);
 }
 

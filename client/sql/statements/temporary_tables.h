@@ -1,6 +1,9 @@
 #pragma once
 
+#include <map>
 #include <memory>
+#include <set>
+#include <string>
 
 #include "client/sql/constraint_evaluator.h"
 #include "client/table/private_tables.h"
@@ -20,12 +23,15 @@ class TemporaryTables {
   absl::Status Create(client::TableInfo table);
   absl::Status Drop(const TableName& name);
   const std::shared_ptr<client::PrivateTables>& tables() const { return tables_; }
+  // The directories whose rows have been copied into the table.
+  std::set<std::string>& SourcesOf(TableId table) { return sources_[table]; }
 
  private:
   fs::FileSystem& fs_;
   const std::shared_ptr<client::PrivateTables> tables_ =
       std::make_shared<client::PrivateTables>(OpenConstraintEvaluator);
   table::ScratchDirectory directory_;
+  std::map<TableId, std::set<std::string>> sources_;
   int64_t created_ = 0;
 };
 

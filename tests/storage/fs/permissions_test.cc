@@ -56,11 +56,15 @@ TEST(LimitAccess, AdmitsOnlyWhoMayReadAllSources) {
       {"searchable database", {{"db", {"etl", "team", 0711}}}, {"root", "root", 0755}},
       {"group's database", {{"db", {"etl", "team", 0710}}}, {"etl", "team", 0750}},
       {"two groups", {{"a", team}, {"b", {"etl", "crew", 0770}}}, {"etl", "team", 0700}},
-      {"two owners", {{"a", team}, {"b", {"ann", "team", 0750}}}, {"", "team", 0750}},
+      {"two owners", {{"a", team}, {"b", {"ann", "team", 0750}}}, {"", "team", 0770}},
       {"ACL and group", {{"a", listed}, {"b", team}}, {"etl", "team", 0700}},
       {"group that cannot be given", {{"a", {"etl", "foreign", 0770}}}, {"", "", 0700}},
       {"inherited group", {{"a", team}, {"to", {"ann", "crew", 0770}}}, team},
       {"writing group", {{"a", {"etl", "team", 0750}}, {"to", {"ann", "team", 0775}}}, team},
+      {"behind the same group",
+       {{"db", {"etl", "crew", 0770}}, {"to", {"ann", "crew", 0750}}, {"a", team}},
+       team},
+      {"writable in a group's database", {{"db", team}, {"a", {"etl", "crew", 0775}}}, team},
       {"closed copy", {{"a", team}, {"copy", {"ann", "crew", 0700}}}, {"ann", "crew", 0700}},
   };
   for (const LimitCase& one : cases) {

@@ -126,6 +126,35 @@ class UsualUmask(Site):
             self.assert_readers(self.location(view), READERS[first] & READERS[second])
             self.assert_output(result, READERS[first] & READERS[second])
 
+    def test_a_temporary_table_stands_for_its_sources(self):
+        for kind, table in self.tables().items():
+            for fill in (f"CREATE TEMPORARY TABLE a AS SELECT * FROM {table}",
+                         f"CREATE TEMPORARY TABLE a (k int); MERGE INTO a USING {table} s ON a.k = s.k "
+                         "WHEN NOT MATCHED THEN INSERT VALUES (s.k)"):
+                result = self.out / f"temporary{next(self.names)}"
+                self.sql(fill, "CREATE TEMPORARY TABLE b (k int); INSERT INTO b SELECT * FROM a",
+                         f"INSERT OVERWRITE DIRECTORY '{result}' SELECT * FROM b")
+                self.assert_output(result, READERS[kind])
+
+    def test_a_move_stops_if_it_cannot_keep_the_readers_of_two_groups(self):
+        database = f"two{next(self.names)}"
+        table, above = f"{database}.t", self.home / "warehouse" / f"{database}-new"
+        self.sql(f"CREATE DATABASE {database}", f"CREATE TABLE {table} (k int)", f"INSERT INTO {table} VALUES (1)")
+        above.mkdir()
+        above.chmod(0o755)
+
+        def close_to(directory, group):
+            os.chown(directory, -1, group)
+            directory.chmod(0o2770)
+
+        close_to(self.location(table), GROUP)
+        close_to(self.location(table).parent, NAMED)
+        self.fails("admit different groups", "move", "table", table, above / "t")
+        self.assertEqual(list(above.iterdir()), [])
+        close_to(above, NAMED)
+        self.ctl("move", "table", table, above / "t")
+        self.assertEqual(((above / "t").stat().st_gid, (above / "t").stat().st_mode & 0o777), (GROUP, 0o770))
+
     def test_a_copy_is_closed_after_its_table_and_never_opened(self):
         table, view, copy = self.create("k int"), self.new_name(), self.new_name()
         self.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT k FROM {table}")

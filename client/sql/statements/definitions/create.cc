@@ -9,6 +9,7 @@
 #include "client/sql/statements/execution.h"
 #include "client/sql/statements/external/external_files.h"
 #include "client/sql/statements/external/external_partitions.h"
+#include "client/sql/statements/scan_planning.h"
 #include "client/sql/statements/settings.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/translate/intervals.h"
@@ -251,6 +252,7 @@ absl::Status CreateAsSelect(Context& context, NewTable wanted, const Query& quer
     Translator translator(context.engine, context.parser.text(), std::move(options));
     SKEP_ASSIGN_OR_RETURN(const Plan plan,
                           Prepare(context, translator, translator.TranslateQuery(query)));
+    NoteSources(context, plan, table);
     SKEP_ASSIGN_OR_RETURN(const auto output,
                           TableOutput::Open(context, table, client::WriteKind::kInsert));
     SKEP_ASSIGN_OR_RETURN(rows, WriteRows(context, plan, *output, before_move));

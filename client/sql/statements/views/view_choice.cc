@@ -95,6 +95,10 @@ class ViewChooser {
     const absl::StatusOr<client::TableInfo> table = context_.DefaultOptions().find_table(name);
     if (!table.ok() || !table->is_materialized_view()) return "it is not in this snapshot";
     if (!table->view->rewrite) return "its rewriting is disabled";
+    fs::FileSystem& fs = context_.environment.fs;
+    if (fs.CapabilitiesAt(table->location).permissions &&
+        ReasonOf(fs.List(table->location).status()) == ErrorReason::kStorageUnreadable)
+      return "you may not read its directory";
     auto view = View::Load(context_, *table);
     if (!view.ok()) return "its query fails; see SHOW MATERIALIZED VIEWS";
     if (std::string obstacle = (*view)->Obstacle(); !obstacle.empty()) return obstacle;

@@ -90,9 +90,10 @@ absl::StatusOr<bool> MayHideEmptyStrings(const Context& context, const client::T
   return false;
 }
 
-absl::Status LimitAccessToView(fs::FileSystem& fs, const std::string& location, const Plan& plan) {
+absl::Status LimitAccessToView(Context& context, const std::string& location, const Plan& plan) {
+  fs::FileSystem& fs = context.environment.fs;
   std::vector<std::string> read;
-  AddDirectoriesRead(plan, read);
+  AddDirectoriesRead(context, plan, read);
   absl::Status limited = fs::LimitAccess(fs, location, read);
   // A new view's directory is the daemon's, and only its owner can change it.
   if (limited.ok() || !fs.RemoveEmptyDirectory(location).ok()) return limited;
@@ -216,7 +217,7 @@ absl::StatusOr<std::string> View::Rebuild() {
   const bool incremental = state_ == State::kIncremental;
   const bool appends = incremental && !relation_.grouped;
   SKEP_ASSIGN_OR_RETURN(const Plan plan, PlanRebuild());
-  SKEP_RETURN_IF_ERROR(LimitAccessToView(context_.environment.fs, table_.location, plan));
+  SKEP_RETURN_IF_ERROR(LimitAccessToView(context_, table_.location, plan));
   SKEP_ASSIGN_OR_RETURN(
       const auto replaced,
       appends ? std::vector<std::string>() : context_.MatchPartitions(table_, {}));

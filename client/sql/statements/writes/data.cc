@@ -159,10 +159,12 @@ absl::StatusOr<std::string> RunInsert(Context& context,
   }
   const auto kind = insert.overwrite ? client::WriteKind::kOverwrite : client::WriteKind::kInsert;
   std::vector<std::string> read;
-  if (insert.directory) {
-    AddDirectoriesRead(plan, read);
-    for (const Plan& common : shared.plans()) AddDirectoriesRead(common, read);
-  }
+  const auto note = [&](const Plan& part) {
+    if (insert.directory) return AddDirectoriesRead(context, part, read);
+    NoteSources(context, part, table);
+  };
+  note(plan);
+  std::ranges::for_each(shared.plans(), note);
   SKEP_ASSIGN_OR_RETURN(const auto output,
                         TableOutput::Open(context, table, kind, partition, read));
   SKEP_ASSIGN_OR_RETURN(const int64_t rows, WriteRows(context, plan, *output));
@@ -172,6 +174,8 @@ absl::StatusOr<std::string> RunInsert(Context& context,
 
 absl::StatusOr<std::string> RunChange(Context& context, const Change& change, const Plan& plan) {
   constexpr const char* kVerbs[] = {" updated", " deleted", " inserted"};
+  if (const auto* target = context.FindTemporary(context.Qualify(change.target.name)))
+    NoteSources(context, plan, *target);
   SKEP_ASSIGN_OR_RETURN(const std::vector<int64_t> counts, ChangeRows(context, plan, change));
   std::vector<std::string> parts;
   for (size_t i = 0; i < counts.size(); ++i) {

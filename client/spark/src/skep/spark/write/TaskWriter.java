@@ -126,7 +126,8 @@ final class TaskWriter implements DeltaWriter<InternalRow> {
   private void beginFile(int bucket, int statement) throws IOException {
     Definition table = job.table;
     file = StagedFile.newBuilder().addAllPartitionValues(partition).setBucket(bucket).setStatementId(statement);
-    output = StagedOutput.create(job.storage, job.write, attempt + "-" + result.getFilesCount(), table.partitionNamed(partition));
+    String name = attempt + "-" + result.getFilesCount();
+    output = StagedOutput.create(job.storage, job.write, name, table.partitionNamed(partition));
     rows = 0;
     int[] ordinals = job.rules.ordinals(Arrays.asList(table.data().fieldNames()));
     int property = 1 << 29 | bucket << 16 | statement;  // version 1 of Hive's BucketCodec
