@@ -122,8 +122,14 @@ bool Policy::IsTrusted(const loop::Peer& peer) const {
 std::string Policy::WhyNotTrusted(const loop::Peer& peer, std::string_view setting) const {
   const std::string& name = peer.unix_user ? peer.unix_user->name : peer.host;
   const std::string group = clients_ && peer.unix_user ? clients_->socket_group() : "";
-  std::string who = (peer.unix_user ? "user " : "host ") + name;
-  if (name == loop::kLoopback) who = "a local user who cannot be identified, as with TLS,";
+  if (name == loop::kLoopback) {
+    return fmt::format(
+        "this port cannot tell which local user you are; use the Unix socket, or admit every "
+        "local user with \"{}\" in {}",
+        name,
+        setting);
+  }
+  const std::string who = (peer.unix_user ? "user " : "host ") + name;
   return fmt::format(R"({} is not admitted; add "{}" to {} and reload skepd{})",
                      who,
                      name,

@@ -91,7 +91,7 @@ std::string ShowRaw(const std::string& key, const RawValue& value) {
   return JoinText(value.items, ",", fs::PrintableLocation);
 }
 
-void Apply(const Layers& layers, Config* config) {
+void Apply(const Layers& layers, bool is_reload, Config* config) {
   bool others_are_wrong = !config->problems.empty();
   for (const Setting& setting : SettingTable()) {
     config->origin[setting.key] = "default";
@@ -108,7 +108,7 @@ void Apply(const Layers& layers, Config* config) {
     others_are_wrong |= !given->second.flag;
   }
   if (config->problems.empty()) {
-    for (const BrokenRule& rule : CheckTogether(config->settings)) {
+    for (const BrokenRule& rule : CheckTogether(config->settings, is_reload)) {
       const std::string& place = config->origin.at(rule.key);
       config->problems.push_back(fmt::format("{}: {}: must be {}", place, rule.key, rule.rule));
       others_are_wrong |= !place.starts_with("--");
@@ -163,7 +163,7 @@ Environment ProcessEnvironment() {
   return variables;
 }
 
-Config LoadConfig(const CommandLine& line, const Environment& environment) {
+Config LoadConfig(const CommandLine& line, const Environment& environment, bool is_reload) {
   Config config;
   ApplyDefaults(&config.settings);
   Layers layers;
@@ -177,7 +177,7 @@ Config LoadConfig(const CommandLine& line, const Environment& environment) {
     if (flag != line.settings.end())
       layers[setting.key] = {FromText(flag->second), setting.FlagName(), true};
   }
-  Apply(layers, &config);
+  Apply(layers, is_reload, &config);
   if (line.read_only) config.settings.auth.enabled = config.settings.auth.read_only = true;
   config.settings.compactor.has_thresholds = layers.contains("compactor.delta_num_threshold") ||
                                              layers.contains("compactor.delta_pct_threshold");

@@ -25,7 +25,7 @@ struct Config {
 using Environment = std::map<std::string, std::string>;
 Environment ProcessEnvironment();
 
-Config LoadConfig(const CommandLine& line, const Environment& environment);
+Config LoadConfig(const CommandLine& line, const Environment& environment, bool is_reload = false);
 
 // The commented file with all defaults: deploy/skepd.toml.
 std::string PrintDefaultConfig();

@@ -63,12 +63,12 @@ void CheckListeners(const Settings& settings, std::vector<BrokenRule>* broken) {
     broken->push_back({"server.listen", rule("auth.trusted", "auth.enabled")});
   if (is_open(ThriftAddress(settings.thrift.listen)) && settings.thrift.keytab.empty())
     broken->push_back(
-        {"thrift.listen", rule("auth.trusted", "thrift.keytab or tls.client_ca_file")});
+        {"thrift.listen", rule("auth.trusted", "thrift.keytab, or auth.enabled and certificates")});
 }
 
 }  // namespace
 
-std::vector<BrokenRule> CheckTogether(const Settings& settings) {
+std::vector<BrokenRule> CheckTogether(const Settings& settings, bool is_reload) {
   std::vector<BrokenRule> broken;
   if (settings.server.listen.empty()) broken.push_back({"server.listen", "at least one endpoint"});
   const std::set<std::string> endpoints(settings.server.listen.begin(),
@@ -80,7 +80,7 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings) {
     broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
   }
   CheckSecurity(settings, &broken);
-  CheckListeners(settings, &broken);
+  if (!is_reload) CheckListeners(settings, &broken);
   const auto& roots = settings.warehouse.roots;
   for (size_t i = 0; i < roots.size(); ++i) {
     if (HasPathPrefix(settings.store.path, roots[i])) {

@@ -39,7 +39,8 @@ struct BrokenRule {
   std::string key;
   std::string rule;
 };
-std::vector<BrokenRule> CheckTogether(const Settings& settings);
+// A reload need not name a network for each listener, so that it can revoke the last one.
+std::vector<BrokenRule> CheckTogether(const Settings& settings, bool is_reload);
 
 // A text in the quotes of the file.
 std::string Quote(const std::string& text);

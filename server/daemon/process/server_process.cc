@@ -217,7 +217,7 @@ class ServerProcess {
     const auto record = [daemon](const std::string& changed, const absl::Status& outcome) {
       if (daemon != nullptr) daemon->RecordReload(changed, outcome);
     };
-    const Config config = LoadConfig(line_, ProcessEnvironment());
+    const Config config = LoadConfig(line_, ProcessEnvironment(), /*is_reload=*/true);
     for (const std::string& problem : config.problems)
       Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
     if (!config.problems.empty())

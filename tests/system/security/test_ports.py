@@ -198,7 +198,7 @@ class OtherHosts(OpenDaemon):
         self.ctl("-e", f"10.9.1.127:{port}", "backup")
         self.assertEqual((self.audit()[-1]["user"], self.audit()[-1]["authentication"]), ("root", "claimed"))
         self.ctl("-e", f"localhost:{port}", "status")
-        self.configure('auth.trusted = ["10.9.2.0/24"]')
+        self.configure("")
         self.assertIn('host 10.9.1.127 is not admitted; add "10.9.1.127"', self.try_ctl("-e", f"10.9.1.127:{port}", "status").stderr)
 
 
