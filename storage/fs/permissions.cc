@@ -50,7 +50,7 @@ bool IsBehindTheLike(FileSystem& fs, const std::string& place, const Permissions
   for (std::string dir = place; !dir.empty() && dir != ParentPath(dir);) {
     dir = ParentPath(dir);
     const Permissions above = AsPassage(fs.GetPermissions(dir).value_or(Permissions()));
-    if (AdmitTheSame(above, passage) && (above.owner == passage.owner || MemberBits(above) != 0))
+    if (AdmitTheSame(above, passage) && (above.owner == passage.owner || (above.mode & 077) != 0))
       return true;
   }
   return false;
@@ -143,14 +143,15 @@ absl::Status CheckReadersCanStay(FileSystem& fs, const std::string& from, const 
   std::string conflict;
   SKEP_RETURN_IF_ERROR(FindReaders(fs, {from}, to, &conflict).status());
   if (conflict.empty()) return absl::OkStatus();
-  return MakeError(ErrorReason::kLocationNotAllowed,
-                   fmt::format("{} and {} admit different groups, and {} could admit only one of "
-                               "them; give a directory above it the group and mode of {}",
-                               Printable(from),
-                               Printable(conflict),
-                               Printable(to),
-                               Printable(conflict)),
-                   {{"path", to}});
+  return MakeError(
+      ErrorReason::kLocationNotAllowed,
+      fmt::format(
+          "{0} and {1} admit different groups, and the copy could have only one of them; give a "
+          "directory above {2} the permissions of {1}",
+          Printable(from),
+          Printable(conflict),
+          Printable(to)),
+      {{"path", to}});
 }
 
 absl::Status CreateOutputDirectory(FileSystem& fs,

@@ -1,5 +1,6 @@
 // `move table`, `move database` and `move warehouse`.
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,12 +18,18 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/permissions.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
 
 using Database = v1::ListDatabasesResponse::Database;
+
+std::string DirectoryOf(const Database& database, const std::string& root) {
+  return database.location().empty() ? fs::JoinPath(root, database.name() + ".db")
+                                     : database.location();
+}
 
 class MoveJob {
  public:
@@ -35,6 +42,8 @@ class MoveJob {
     const std::string& location = reply.table().location();
     if (location.empty())
       return MakeError(ErrorReason::kOperationNotAllowed, text + " is a view, and has no files");
+    if (run_.global().dry_run)
+      SKEP_RETURN_IF_ERROR(fs::CheckReadersCanStay(run_.io().fs, location, to_));
     if (location != to_) return MoveOne(reply.table(), location, to_);
     run_.Say(name.ToString() + " is already at " + to_);
     return absl::OkStatus();
@@ -72,6 +81,9 @@ class MoveJob {
         NoteFailure(table, "another table goes to " + to + "; use `skepctl move table`");
       }
     }
+    SKEP_ASSIGN_OR_RETURN(const auto status, run_.Call(v1::GetStatusRequest()));
+    const std::string root = status.warehouse_roots().empty() ? "" : status.warehouse_roots(0);
+    SKEP_RETURN_IF_ERROR(KeepClosed(DirectoryOf(database, root), to_));
     return SetLocation(database, to_);
   }
 
@@ -96,8 +108,11 @@ class MoveJob {
       return MakeError(ErrorReason::kInvalidRequest, from + " does not exist, and has no tables");
     SKEP_ASSIGN_OR_RETURN(const auto databases, run_.List(v1::ListDatabasesRequest()));
     for (const Database& database : databases.databases()) {
-      if (database.location().empty() || !HasPathPrefix(database.location(), from)) continue;
-      SKEP_RETURN_IF_ERROR(SetLocation(database, to_ + database.location().substr(from.size())));
+      const std::string directory = DirectoryOf(database, from);
+      if (!HasPathPrefix(directory, from)) continue;
+      const std::string to = to_ + directory.substr(from.size());
+      SKEP_RETURN_IF_ERROR(KeepClosed(directory, to));
+      if (!database.location().empty()) SKEP_RETURN_IF_ERROR(SetLocation(database, to));
     }
     SKEP_ASSIGN_OR_RETURN(const auto status, run_.Call(v1::GetStatusRequest()));
     if (!status.warehouse_roots().empty() && status.warehouse_roots(0) == from)
@@ -169,6 +184,19 @@ class MoveJob {
     text_ += fmt::format("{}: failed: {}\n", TableOf(table.name()), error);
     tables_.push_back(
         {{"table", TableOf(table.name())}, {"from", table.location()}, {"error", error}});
+  }
+
+  // A database's new tables stay as private as before, unless it moves in with other things.
+  absl::Status KeepClosed(const std::string& from, const std::string& to) {
+    fs::FileSystem& fs = run_.io().fs;
+    if (run_.global().dry_run || failed_ > 0 || !fs.CapabilitiesAt(to).permissions)
+      return absl::OkStatus();
+    const auto before = fs.List(from);
+    SKEP_ASSIGN_OR_RETURN(const auto moved, fs::ListOrEmpty(fs, to));
+    if (!before.ok() ||
+        !std::ranges::includes(*before, moved, {}, &fs::DirEntry::name, &fs::DirEntry::name))
+      return absl::OkStatus();
+    return fs::LimitAccess(fs, to, {from});
   }
 
   // New tables go there. It is set last, because the old one says which tables are to move.

@@ -64,6 +64,9 @@ TEST(LimitAccess, AdmitsOnlyWhoMayReadAllSources) {
       {"behind the same group",
        {{"db", {"etl", "crew", 0770}}, {"to", {"ann", "crew", 0750}}, {"a", team}},
        team},
+      {"behind the same ACL",
+       {{"db", listed}, {"to", {"ann", "team", 0750, "user:trino", 0}}, {"a", team}},
+       team},
       {"writable in a group's database", {{"db", team}, {"a", {"etl", "crew", 0775}}}, team},
       {"closed copy", {{"a", team}, {"copy", {"ann", "crew", 0700}}}, {"ann", "crew", 0700}},
   };

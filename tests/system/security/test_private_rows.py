@@ -149,11 +149,22 @@ class UsualUmask(Site):
 
         close_to(self.location(table), GROUP)
         close_to(self.location(table).parent, NAMED)
-        self.fails("admit different groups", "move", "table", table, above / "t")
+        for options in (("--dry-run",), ()):
+            self.fails("admit different groups", "move", "table", table, above / "t", *options)
         self.assertEqual(list(above.iterdir()), [])
         close_to(above, NAMED)
         self.ctl("move", "table", table, above / "t")
         self.assertEqual(((above / "t").stat().st_gid, (above / "t").stat().st_mode & 0o777), (GROUP, 0o770))
+
+    def test_new_tables_of_a_moved_database_are_as_private_as_before(self):
+        for kind in ("open", "team"):
+            database = f"moved{next(self.names)}"
+            destination = self.home / "warehouse" / f"{database}-new"
+            self.sql(f"CREATE DATABASE {database}", f"CREATE TABLE {database}.t AS SELECT 1 k")
+            close(self.location(f"{database}.t").parent, kind)
+            self.ctl("move", "database", database, destination)
+            self.sql(f"CREATE TABLE {database}.later AS SELECT * FROM {database}.t")
+            self.assert_readers(destination, READERS[kind])
 
     def test_a_copy_is_closed_after_its_table_and_never_opened(self):
         table, view, copy = self.create("k int"), self.new_name(), self.new_name()
