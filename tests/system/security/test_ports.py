@@ -54,6 +54,7 @@ def page(connection, path, authorization=None):
 
 
 def ports_of(home):
+    wait_for(lambda: "daemon.ready" in (home / "log").read_text(), "the ports")  # the socket answers earlier
     log = (home / "log").read_text()
     return [int(re.findall(rf"{event}.ready .*?[0-9]\.[0-9]:(\d+)", log)[-1]) for event in ("daemon", "monitor")]
 

@@ -1,6 +1,7 @@
 """The metastore endpoint, called as Trino and Hive's client call it."""
 
 import contextlib
+import os
 import shutil
 import socket
 import struct
@@ -11,7 +12,7 @@ from pathlib import Path
 from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 
-from tests.support.harness import KINDS, json_lines
+from tests.support.harness import KINDS, json_lines, only_if
 from tests.support.hive.thrift_client import EndpointTest, lock_request, table_of, table_request
 from tests.support.launcher import SKEPD, run
 
@@ -307,6 +308,7 @@ class Limits(EndpointTest):
         self.assertEqual(self.exchange(b"GET / HTTP/1.1\r\n\r\n"), b"")
         self.assertEqual(self.connect().get_all_databases(), ["default"])
 
+    @only_if("ASAN_OPTIONS" not in os.environ and "TSAN_OPTIONS" not in os.environ)  # their threads are large
     def test_lengths_without_their_bytes_take_no_memory(self):
         def peak():
             return int(Path(f"/proc/{self.daemon.pid}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10
