@@ -56,6 +56,19 @@ bool IsBehindTheLike(FileSystem& fs, const std::string& place, const Permissions
   return false;
 }
 
+// An element has an error if the directory is missing or has no permissions.
+absl::StatusOr<std::vector<absl::StatusOr<Permissions>>> GetAllPermissions(
+    FileSystem& fs, const std::vector<std::string>& gates) {
+  std::vector<absl::StatusOr<Permissions>> found(gates.size());
+  const auto get = [&](size_t i) {
+    found[i] = fs.GetPermissions(gates[i]);
+    return absl::IsUnimplemented(found[i].status()) ? absl::OkStatus()
+                                                    : IgnoreNotFound(found[i].status());
+  };
+  if (!gates.empty()) SKEP_RETURN_IF_ERROR(ParallelFor(RequestLimit(gates[0]), gates.size(), get));
+  return found;
+}
+
 // Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
 // `conflict` gets a directory that leaves only the owner because it admits another group.
 absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
@@ -72,13 +85,7 @@ absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
          dir = ParentPath(dir))
       gates.push_back(dir);
   }
-  std::vector<absl::StatusOr<Permissions>> found(gates.size());
-  const auto get = [&](size_t i) {
-    found[i] = fs.GetPermissions(gates[i]);
-    return absl::IsUnimplemented(found[i].status()) ? absl::OkStatus()
-                                                    : IgnoreNotFound(found[i].status());
-  };
-  if (!gates.empty()) SKEP_RETURN_IF_ERROR(ParallelFor(RequestLimit(gates[0]), gates.size(), get));
+  SKEP_ASSIGN_OR_RETURN(const auto found, GetAllPermissions(fs, gates));
   Permissions readers;
   int group_write = 0;
   for (size_t i = 0; i < gates.size(); ++i) {

@@ -81,10 +81,7 @@ class MoveJob {
         NoteFailure(table, "another table goes to " + to + "; use `skepctl move table`");
       }
     }
-    SKEP_ASSIGN_OR_RETURN(const auto status, run_.Call(v1::GetStatusRequest()));
-    const std::string root = status.warehouse_roots().empty() ? "" : status.warehouse_roots(0);
-    SKEP_RETURN_IF_ERROR(KeepClosed(DirectoryOf(database, root), to_));
-    return SetLocation(database, to_);
+    return FinishDatabase(database);
   }
 
   absl::Status OfWarehouse(const std::string& text) {
@@ -106,14 +103,7 @@ class MoveJob {
     }
     if (moved_ + failed_ == 0 && absl::IsNotFound(run_.io().fs.Stat(from).status()))
       return MakeError(ErrorReason::kInvalidRequest, from + " does not exist, and has no tables");
-    SKEP_ASSIGN_OR_RETURN(const auto databases, run_.List(v1::ListDatabasesRequest()));
-    for (const Database& database : databases.databases()) {
-      const std::string directory = DirectoryOf(database, from);
-      if (!HasPathPrefix(directory, from)) continue;
-      const std::string to = to_ + directory.substr(from.size());
-      SKEP_RETURN_IF_ERROR(KeepClosed(directory, to));
-      if (!database.location().empty()) SKEP_RETURN_IF_ERROR(SetLocation(database, to));
-    }
+    SKEP_RETURN_IF_ERROR(FinishDatabasesIn(from));
     SKEP_ASSIGN_OR_RETURN(const auto status, run_.Call(v1::GetStatusRequest()));
     if (!status.warehouse_roots().empty() && status.warehouse_roots(0) == from)
       run_.Warn("new tables still go to " + from + "; put " + to_ + " first in warehouse.roots");
@@ -184,6 +174,25 @@ class MoveJob {
     text_ += fmt::format("{}: failed: {}\n", TableOf(table.name()), error);
     tables_.push_back(
         {{"table", TableOf(table.name())}, {"from", table.location()}, {"error", error}});
+  }
+
+  absl::Status FinishDatabase(const Database& database) {
+    SKEP_ASSIGN_OR_RETURN(const auto status, run_.Call(v1::GetStatusRequest()));
+    const std::string root = status.warehouse_roots().empty() ? "" : status.warehouse_roots(0);
+    SKEP_RETURN_IF_ERROR(KeepClosed(DirectoryOf(database, root), to_));
+    return SetLocation(database, to_);
+  }
+
+  absl::Status FinishDatabasesIn(const std::string& from) {
+    SKEP_ASSIGN_OR_RETURN(const auto databases, run_.List(v1::ListDatabasesRequest()));
+    for (const Database& database : databases.databases()) {
+      const std::string directory = DirectoryOf(database, from);
+      if (!HasPathPrefix(directory, from)) continue;
+      const std::string to = to_ + directory.substr(from.size());
+      SKEP_RETURN_IF_ERROR(KeepClosed(directory, to));
+      if (!database.location().empty()) SKEP_RETURN_IF_ERROR(SetLocation(database, to));
+    }
+    return absl::OkStatus();
   }
 
   // A database's new tables stay as private as before, unless it moves in with other things.

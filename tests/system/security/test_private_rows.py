@@ -129,8 +129,8 @@ class UsualUmask(Site):
     def test_a_temporary_table_stands_for_its_sources(self):
         for kind, table in self.tables().items():
             for fill in (f"CREATE TEMPORARY TABLE a AS SELECT * FROM {table}",
-                         f"CREATE TEMPORARY TABLE a (k int); MERGE INTO a USING {table} s ON a.k = s.k "
-                         "WHEN NOT MATCHED THEN INSERT VALUES (s.k)"):
+                         (f"CREATE TEMPORARY TABLE a (k int); MERGE INTO a USING {table} s ON a.k = s.k "
+                          "WHEN NOT MATCHED THEN INSERT VALUES (s.k)")):
                 result = self.out / f"temporary{next(self.names)}"
                 self.sql(fill, "CREATE TEMPORARY TABLE b (k int); INSERT INTO b SELECT * FROM a",
                          f"INSERT OVERWRITE DIRECTORY '{result}' SELECT * FROM b")
