@@ -79,6 +79,12 @@ class Connections:
             warnings.warn(note, SqlWarning, stacklevel=3)
         return SqlResult(batches, message, changed_rows)
 
+    def database(self) -> str:
+        """Returns the calling thread's current database."""
+        if not hasattr(self._local, "connection"):
+            return "default"
+        return str(self.execute("SELECT current_database()", (), "us").to_arrow()[0][0])
+
     def close(self) -> None:
         for connection in list(self._all):
             connection.native.close()
