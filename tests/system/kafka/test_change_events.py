@@ -60,7 +60,8 @@ class DebeziumTest(KafkaTest):
 class RecordedMessages(DebeziumTest):
     topics = recorded_topics()
 
-    def publish(self, name, form, partitions=PARTITIONS):
+    def publish(self, name, form, partitions=1):
+        """Partitions deliver in any order, so with several it is open which message is refused first."""
         self.topic = self.new_topic()
         return self.send_records(self.topics[name], form, partitions)
 
@@ -72,7 +73,7 @@ class RecordedMessages(DebeziumTest):
         for form in ("json", "avro"):
             with self.subTest(form):
                 table = self.new_name()
-                self.ingest(table, "--create", "--stored-as=parquet", "--key-format=none", *self.publish("usual.kinds", form))
+                self.ingest(table, "--create", "--stored-as=parquet", "--key-format=none", *self.publish("usual.kinds", form, PARTITIONS))
                 self.assertEqual(self.columns(table), KINDS)
                 self.assert_rows(table, kinds())
 
@@ -83,7 +84,7 @@ class RecordedMessages(DebeziumTest):
                 ("text.kinds", "flat json", {"clock": "01:02:03.25Z"}), ("text.kinds", "schemaless", {"clock": "01:02:03.25Z"})]:
             with self.subTest(name, form=form):
                 table = self.create(columns, "--format=parquet")
-                self.ingest(table, "--key-format=none", *self.publish(name, form))
+                self.ingest(table, "--key-format=none", *self.publish(name, form, PARTITIONS))
                 self.assert_rows(table, kinds(**differences))
 
     def test_no_unit_or_scale_is_guessed(self):
@@ -101,7 +102,7 @@ class RecordedMessages(DebeziumTest):
         for form in ("json", "avro", "flat json", "flat avro"):
             with self.subTest(form):
                 table = self.new_name()
-                self.ingest(table, "--create", "--partitioned-by=born", "--merge-on=id,born", *self.publish("usual.people", form, 1))
+                self.ingest(table, "--create", "--partitioned-by=born", "--merge-on=id,born", *self.publish("usual.people", form))
                 self.assert_rows(table, PEOPLE)
 
     def test_a_column_is_added_only_on_request(self):
@@ -134,7 +135,7 @@ class RecordedMessages(DebeziumTest):
         for form, commit in [("avro", "1"), ("json", "1000"), ("flat schemaless", "3")]:
             with self.subTest(form):
                 table, rejects = self.create(NOTES), self.new_name()
-                options = ["--merge-on=id", "--commit-every", commit, *self.publish("usual.notes", form, 1)]
+                options = ["--merge-on=id", "--commit-every", commit, *self.publish("usual.notes", form)]
                 self.ingest(table, *options, "--reject-table", rejects)
                 self.assert_rows(table, [FIRST_NOTE])
                 # The row that got a new key.
@@ -154,7 +155,7 @@ class RecordedMessages(DebeziumTest):
 
     def test_a_truncate_is_never_set_aside(self):
         table = self.create("id int")
-        options = ["--merge-on=id", "--reject-table", self.new_name(), *self.publish("usual.emptied", "avro", 1)]
+        options = ["--merge-on=id", "--reject-table", self.new_name(), *self.publish("usual.emptied", "avro")]
         self.assertIn(f"TRUNCATE TABLE {table}, and then give --skip-to 0:2", self.refuses("was truncated", table, *options))
         self.assert_rows(table, [{"id": 1}])
         self.ctl("sql", f"TRUNCATE TABLE {table}")
