@@ -114,7 +114,9 @@ void Cleaner::CleanEntry(const Task& task) {
 void Cleaner::CleanAudited(const Task& task, const std::string& dir, PartitionAudit audit) {
   update_ = std::move(audit.update);
   if (update_.damage && !update_.damage->ok()) {
-    return Retry(task.clean, dir, MessageOf(*update_.damage));
+    const std::string why = MessageOf(*update_.damage);
+    if (!task.record.damaged.empty()) update_.damage.reset();  // it is known, or cleared by now
+    return Retry(task.clean, dir, why);
   }
   if (update_.put.empty()) return Remove(task, dir, std::move(audit.listing));
   // History must know of every file that goes to the trash.

@@ -250,10 +250,10 @@ absl::StatusOr<acid::Listing> ReadGuard::ListAndVerify(const state::TableView& n
   }
   if (!audit->problems.empty()) {
     // After a cleaning, `record` may be out of date. The call then fails without raising an alert,
-    // and Trino repeats it.
+    // and Trino repeats it. Its damaged files are known, or cleared by now.
     SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now time, state::Unit& unit) {
       const absl::StatusOr<state::TableView> later = state.catalog().View(now.table.id);
-      if (later.ok() && later->table.cleaned_seq <= now.write_ids.seq)
+      if (later.ok() && later->table.cleaned_seq <= now.write_ids.seq && record.damaged.empty())
         state.files().UpdateRecord(audit->update, time, unit);
       return later.status();
     }));

@@ -241,7 +241,8 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     Apply(std::move(batch), std::move(audits), attempt);
   }
 
-  // A problem counts only if the cleaner has removed nothing that the snapshot could read.
+  // A problem counts only if the cleaner has removed nothing that the snapshot could read, and
+  // no other audit has found the partition repaired meanwhile.
   void Apply(Batch batch, std::vector<PartitionAudit> examined, int attempt) {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
     const CommitSeq seq = batch.view.write_ids.seq;
@@ -249,7 +250,7 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     Ask<bool>(
         port_,
         executor_,
-        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits](
+        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits, was = batch.damaged](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(listed.id));
           for (const PartitionAudit& audit : *audits)
@@ -257,7 +258,10 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
                 SuspendIfAhead(state, listed, audit.update.partition, audit.listing));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
-          const bool stale = changed || now.table.cleaned_seq > seq;
+          const std::set<std::string> damaged = state.files().DamagedPartitions(listed.id);
+          bool stale = changed || now.table.cleaned_seq > seq;
+          for (const PartitionAudit& one : *audits)
+            stale |= was.contains(one.update.partition) && !damaged.contains(one.update.partition);
           for (const PartitionAudit& audit : *audits) {
             if (!stale || audit.problems.empty())
               state.files().UpdateRecord(audit.update, time, unit);

@@ -122,6 +122,7 @@ bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
     return true;
   }
   if (!check.checksum) {
+    if (row.file.damaged && !known->damaged) return false;  // found intact meanwhile
     s.SetDamagedFile(std::move(row), now, unit);
     return true;
   }

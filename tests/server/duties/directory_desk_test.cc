@@ -144,6 +144,43 @@ TEST_F(DirectoryDeskTest, ForgetsDamageThatWasClearedDuringTheAudit) {
   EXPECT_EQ(report.problem_count, 0);
 }
 
+TEST_F(DirectoryDeskTest, ASlowAuditDoesNotBringBackDamageThatWasCleared) {
+  const TableId table = world_.CreateTable("t").id;
+  world_.InsertOne("t");
+  const auto audit = [&](std::function<bool()> meanwhile) {
+    const AuditRequest request{.table = table, .partitions = {""}, .stop = std::move(meanwhile)};
+    return Answer<AuditReport>([&](auto done) {
+      AuditFiles(world_.port, world_.executor, world_.fs, request, std::move(done));
+    });
+  };
+  const auto recorded = [&] {
+    return world_.port.Do([&](state::State& s, state::Now, state::Unit&) {
+      const FileRecord record = s.files().RecordOf(table, "").value();
+      return RowOfRecord(table, record, record.files.rbegin()->first);
+    });
+  };
+  const auto is_damaged_after = [&](const std::vector<state::FileCheck>& checks) {
+    return world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
+      for (const state::FileCheck& check : checks) s.files().NoteFileCheck(check, now, unit);
+      return !s.files().DamagedPartitions(table).empty();
+    });
+  };
+  ASSERT_THAT(audit(nullptr), IsOk());
+  SKEP_ASSERT_OK_AND_ASSIGN(
+      const uint32_t checksum,
+      table::VerifyFile(world_.fs, FileToVerifyOf(world_.Table("t"), recorded())));
+  ASSERT_FALSE(is_damaged_after({{recorded(), checksum}}));
+  ASSERT_TRUE(is_damaged_after({{recorded()}}));
+  const FileRow marked = recorded();
+
+  SKEP_ASSERT_OK_AND_ASSIGN(const AuditReport report,
+                            audit([&] { return is_damaged_after({{marked, checksum}}); }));
+  EXPECT_THAT(report.problems, IsEmpty());
+  EXPECT_FALSE(is_damaged_after({}));
+  EXPECT_FALSE(is_damaged_after({{marked}})) << "a slow read of the bad bytes";
+  EXPECT_TRUE(is_damaged_after({{recorded()}})) << "new damage";
+}
+
 TEST_F(DirectoryDeskTest, CallsForeignWhatLiesBesideABaseAndIsNotOfTheLayout) {
   world_.CreateTable("t");
   for (int i = 0; i < 2; ++i) world_.InsertOne("t");
