@@ -128,6 +128,7 @@ class AvroPayloadDecoder final : public PayloadDecoder {
     SKEP_ASSIGN_OR_RETURN(
         const auto indices,
         ingest::MatchColumns(schema->place, record.field_names, columns, options_));
+    schema->reading = format::ResolveAvroRecord(*type, nullptr, Declared(record, indices));
     schema->origins.resize(target_.columns.size());
     for (size_t i = 0; i < indices.size(); ++i) {
       schema->reading.children[i].field.reset();
@@ -143,6 +144,17 @@ class AvroPayloadDecoder final : public PayloadDecoder {
     }
     FindDoubtfulColumns(*schema);
     return schema;
+  }
+
+  std::vector<Column> Declared(const HiveType& record,
+                               const std::vector<std::optional<size_t>>& indices) const {
+    std::vector<Column> declared;
+    for (size_t i = 0; i < indices.size(); ++i) {
+      if (!indices[i]) continue;
+      if (auto as = format::AvroTypeForInput(record.children[i], target_.columns[*indices[i]].type))
+        declared.push_back({record.field_names[i], *std::move(as)});
+    }
+    return declared;
   }
 
   void FindDoubtfulColumns(Schema& schema) const {

@@ -81,7 +81,14 @@ class AvroSchemaConverter {
     if (type.logical.kind == TypeKind::kDate) schema.logical = Logical::kDate;
     if (type.logical.kind == TypeKind::kTimestamp) {
       schema.logical = Logical::kTimestamp;
-      schema.units_per_second = kMicrosPerSecond / type.micros_per_unit;
+      schema.units_per_second = type.units_per_second;
+    }
+    if (type.text == format::AvroText::kTime) {
+      schema.logical = Logical::kTimeOfDay;
+      schema.units_per_second = type.kind == AvroKind::kInt ? 1000 : kMicrosPerSecond;
+    } else if (type.text != format::AvroText::kNone) {
+      schema.logical = Logical::kAvroText;
+      schema.avro = &type;
     }
     if (schema.kind == TypeKind::kBinary && AttributeOf(json, "logicalType") == "decimal") {
       schema.logical = Logical::kDecimal;
@@ -130,9 +137,9 @@ class AvroJsonReader {
       case AvroKind::kLong:
         return {.kind = JsonValue::Kind::kNumber, .text = std::to_string(input_.Long())};
       case AvroKind::kFloat:
-        return Floating(input_.Floating<float>());
+        return Floating(input_.Fixed<float>());
       case AvroKind::kDouble:
-        return Floating(input_.Floating<double>());
+        return Floating(input_.Fixed<double>());
       case AvroKind::kBytes:
         return Text(Base64Encode(input_.String()));
       case AvroKind::kFixed:

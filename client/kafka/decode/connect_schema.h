@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/format/avro/schema.h"
 #include "storage/format/text/json_value.h"
 #include "storage/model/hive_type.h"
 
@@ -22,6 +23,7 @@ struct ConnectSchema {
     kDecimal,          // the unscaled value in big-endian bytes, or a number
     kVariableDecimal,  // a struct of `scale` and such a `value`
     kHex,              // bytes as text
+    kAvroText,         // bytes of the type `avro`
   };
 
   TypeKind kind = TypeKind::kString;  // as it is written
@@ -31,6 +33,7 @@ struct ConnectSchema {
   std::optional<int64_t> scale = std::nullopt;
   std::string field = {};                    // if the parent is a struct
   std::vector<ConnectSchema> children = {};  // as in HiveType
+  const format::AvroType* avro = nullptr;
 
   // Sets `logical` and the unit. A name that is not known changes nothing.
   void SetLogicalName(std::string_view name);

@@ -1,7 +1,6 @@
 #include "client/kafka/decode/connect_values.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,14 +8,13 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
-#include <arrow/result.h>
-#include <arrow/util/decimal.h>
 #include <fmt/format.h>
 
 #include "client/ingest/value_parser.h"
 #include "client/kafka/decode/exact_values.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/avro/records.h"
 #include "storage/format/value_text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
@@ -66,22 +64,16 @@ absl::Status BecomeBytes(std::string bytes, const HiveType& type, JsonValue& val
   return Undecodable(value, "stands for bytes, which do not fit " + type.ToString());
 }
 
+// The text of a value in base64, whose bytes `decode` reads.
+template <class Decode>
+absl::StatusOr<std::string> TextOf(const JsonValue& value, const Decode& decode) {
+  SKEP_ASSIGN_OR_RETURN(const std::string bytes, BytesOfBase64(value));
+  absl::StatusOr<std::string> text = decode(bytes);
+  return text.ok() ? text : Undecodable(value, "is " + std::string(MessageOf(text.status())));
+}
+
 absl::StatusOr<std::string> DecimalOf(const JsonValue& unscaled, std::optional<int64_t> scale) {
-  constexpr int64_t kLargestScale = 16'383;  // as in PostgreSQL
-  constexpr size_t kMostBytes = 32;
-  if (!scale || *scale < -kLargestScale || *scale > kLargestScale)
-    return Undecodable(unscaled, "is a decimal without a valid scale");
-  SKEP_ASSIGN_OR_RETURN(const std::string bytes, BytesOfBase64(unscaled));
-  if (bytes.empty() || bytes.size() > kMostBytes)
-    return Undecodable(unscaled, "is not a decimal of 1 to 76 digits");
-  std::string text =
-      arrow::Decimal256::FromBigEndian(reinterpret_cast<const uint8_t*>(bytes.data()),
-                                       static_cast<int32_t>(bytes.size()))
-          ->ToIntegerString();
-  if (*scale <= 0) return text == "0" ? text : text.append(-*scale, '0');
-  const int64_t sign = text[0] == '-' ? 1 : 0;
-  text.insert(sign, std::max<int64_t>(*scale + 1 + sign - std::ssize(text), 0), '0');
-  return text.insert(text.size() - *scale, ".");
+  return TextOf(unscaled, [&](const auto& bytes) { return format::TextOfDecimal(bytes, scale); });
 }
 
 bool IsVariableDecimal(const JsonValue& value) {
@@ -96,27 +88,12 @@ absl::Status DecodeVariableDecimal(JsonValue& value) {
   return Become(JsonValue::Kind::kNumber, std::move(text), value);
 }
 
-// MySQL's TIME may be negative, and longer than a day.
-std::string TimeOfDayText(int64_t count, int64_t units_per_second) {
-  const int64_t seconds = std::abs(count / units_per_second);
-  const int64_t nanos = std::abs(count % units_per_second) * (kNanosInSecond / units_per_second);
-  std::string text = fmt::format("{}{:02}:{:02}:{:02}.{:09}",
-                                 count < 0 ? "-" : "",
-                                 seconds / 3600,
-                                 seconds / 60 % 60,
-                                 seconds % 60,
-                                 nanos);
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.ends_with('.')) text.pop_back();
-  return text;
-}
-
 absl::Status DecodeCount(const ConnectSchema& schema, const HiveType& type, JsonValue& value) {
   const std::optional<int64_t> count = ParseInt64(value.text);
   if (!count) return Undecodable(value, "is not a whole count of days or of a unit of time");
   const int64_t units = schema.units_per_second;
   if (schema.logical == Logical::kTimeOfDay)
-    return Become(JsonValue::Kind::kString, TimeOfDayText(*count, units), value);
+    return Become(JsonValue::Kind::kString, format::TimeOfDayText(*count, units), value);
   const bool date = schema.logical == Logical::kDate;
   const int64_t seconds = FloorDivide(*count, units);
   const int64_t day = date ? *count : FloorDivide(seconds, kMicrosPerDay / kMicrosPerSecond);
@@ -147,6 +124,11 @@ absl::Status DecodePrimitive(const ConnectSchema& schema, const HiveType& type, 
   if (schema.logical == Logical::kDecimal && type.kind != TypeKind::kBinary) {
     SKEP_ASSIGN_OR_RETURN(std::string number, DecimalOf(value, schema.scale));
     return Become(JsonValue::Kind::kNumber, std::move(number), value);
+  }
+  if (schema.logical == Logical::kAvroText && type.kind != TypeKind::kBinary) {
+    const auto decode = [&](const auto& bytes) { return TextOfAvroBytes(*schema.avro, bytes); };
+    SKEP_ASSIGN_OR_RETURN(std::string decoded, TextOf(value, decode));
+    return Become(JsonValue::Kind::kString, std::move(decoded), value);
   }
   if (schema.logical == Logical::kHex) {
     if (!CanBeHex(AsciiLower(value.text))) return Undecodable(value, "is not hexadecimal");

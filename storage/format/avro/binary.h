@@ -54,7 +54,7 @@ class AvroInput {
   }
   std::string_view String() { return Bytes(Long()); }
   template <class Number>
-  Number Floating() {
+  Number Fixed() {
     Number value = 0;
     Bytes(sizeof(value)).copy(reinterpret_cast<char*>(&value), sizeof(value));
     return value;

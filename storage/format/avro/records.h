@@ -2,10 +2,12 @@
 
 // Converts between Avro's binary records and rows.
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include "storage/format/avro/container.h"
 #include "storage/format/avro/resolution.h"
@@ -21,6 +23,13 @@ absl::Status DecodeAvroRecords(const std::string& path,
                                const AvroReading& reading,
                                const StoredTime& time,
                                BatchBuilder& rows);
+
+// The text of a value of bytes or a fixed whose type has an AvroText. Errors: kValueOutOfRange.
+absl::StatusOr<std::string> TextOfAvroBytes(const AvroType& type, std::string_view bytes);
+// `unscaled` is in big-endian two's complement. Errors: kValueOutOfRange.
+absl::StatusOr<std::string> TextOfDecimal(std::string_view unscaled, std::optional<int64_t> scale);
+// MySQL's TIME may be negative, and longer than a day.
+std::string TimeOfDayText(int64_t count, int64_t units_per_second);
 
 // Appends one row. `columns` and `record` must be made one from the other. Errors:
 // kValueOutOfRange.

@@ -25,6 +25,14 @@ bool IsPromotable(const AvroType& stored, TypeKind to) {
   }
 }
 
+bool IsReadThroughText(const AvroType& stored, const HiveType* wanted) {
+  if (stored.text == AvroText::kNone) return false;
+  if (wanted == nullptr || IsCharacterType(*wanted)) return true;
+  return stored.text >= AvroText::kWideDecimal &&
+         (wanted->kind == TypeKind::kDecimal ||
+          (wanted->kind >= TypeKind::kTinyint && wanted->kind <= TypeKind::kDouble));
+}
+
 const AvroType* Counterpart(const AvroType& stored, const AvroType* declared) {
   if (declared == nullptr) return nullptr;
   const AvroType* found = nullptr;
@@ -57,6 +65,9 @@ std::optional<size_t> TagOf(const AvroType& stored,
   };
   if (position < members.size() && is_same(members[position])) return position;
   auto found = std::ranges::find_if(members, is_same);
+  if (found == members.end() && position < members.size() &&
+      IsReadThroughText(stored, &members[position]))
+    return position;
   if (found == members.end())
     found = std::ranges::find_if(
         members, [&](const HiveType& one) { return IsPromotable(stored, one.kind); });
@@ -85,6 +96,8 @@ class AvroResolver {
       ResolveElement(alike, reading);
     } else if (wanted != nullptr && IsPromotable(stored, wanted->kind)) {
       reading.type = *wanted;
+    } else if (IsReadThroughText(stored, wanted)) {
+      reading.type = wanted == nullptr || IsCharacterType(*wanted) ? HiveType() : *wanted;
     } else if (IsCharacterType(reading.type)) {
       reading.type = stored.plain;  // writers do not keep to maxLength
     }
@@ -190,6 +203,23 @@ AvroReading ResolveAvroRecord(const AvroType& stored,
                               const std::vector<Column>& columns) {
   const HiveType row = StructOfColumns(columns);
   return AvroResolver().Resolve(stored, declared, &row);
+}
+
+std::optional<HiveType> AvroTypeForInput(const HiveType& own, const HiveType& target) {
+  const bool may_count = own.kind == TypeKind::kString || own.kind == TypeKind::kTimestamp;
+  const bool is_integer = target.kind == TypeKind::kInt || target.kind == TypeKind::kBigint;
+  if (IsPrimitive(own) && (target.kind == TypeKind::kBinary || (may_count && is_integer)))
+    return target;
+  if (own.kind != target.kind || own.kind == TypeKind::kUnion) return std::nullopt;
+  HiveType declared = own;
+  for (size_t i = 0; i < own.children.size(); ++i) {
+    const std::optional<size_t> place =
+        own.kind == TypeKind::kStruct ? FindFieldName(target.field_names, own.field_names[i]) : i;
+    if (!place) continue;
+    declared.children[i] =
+        AvroTypeForInput(own.children[i], target.children[*place]).value_or(own.children[i]);
+  }
+  return declared == own ? std::nullopt : std::optional(declared);
 }
 
 }  // namespace skep::format

@@ -31,4 +31,9 @@ AvroReading ResolveAvroRecord(const AvroType& stored,
                               const AvroType* declared,
                               const std::vector<Column>& columns);
 
+// The type to declare for a field of type `own` that is loaded into a column of type `target`, so
+// that a binary column gets the stored bytes and an integer column the stored count of a time.
+// Returns nullopt if there is nothing to declare.
+std::optional<HiveType> AvroTypeForInput(const HiveType& own, const HiveType& target);
+
 }  // namespace skep::format

@@ -28,7 +28,8 @@ HiveType DeclaredTypeOf(const AvroType& type, int depth, int& nodes_left) {
   nodes_left = depth > kMaxAvroDepth ? -1 : nodes_left - 1;
   if (nodes_left < 0) return {};
   // Hive knows neither these timestamps nor decimals of a fixed size.
-  if (type.kind == AvroKind::kFixed || type.local || type.micros_per_unit == 1) return type.plain;
+  if (type.kind == AvroKind::kFixed || type.local || type.units_per_second > 1000)
+    return type.plain;
   HiveType result = type.logical;
   std::vector<const AvroType*> children = type.children;
   if (type.kind == AvroKind::kUnion) {

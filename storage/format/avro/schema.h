@@ -31,6 +31,9 @@ enum class AvroKind {
   kUnion
 };
 
+// The logical types that no column type holds. Their values are read as text.
+enum class AvroText { kNone, kTime, kUuid, kDuration, kWideDecimal, kBigDecimal };
+
 // Types refer to each other within their AvroSchema, possibly in a cycle.
 struct AvroType {
   struct Field {
@@ -50,9 +53,11 @@ struct AvroType {
 
   // Of a type that is not nested.
   HiveType plain;
-  HiveType logical;                // `plain` if it has no logical type that Hive can hold
-  int64_t micros_per_unit = 1000;  // as a timestamp
-  bool local = false;              // a timestamp that is not shifted to UTC
+  HiveType logical;                 // `plain` if it has no logical type that Hive can hold
+  int64_t units_per_second = 1000;  // as a timestamp
+  bool local = false;               // a timestamp that is not shifted to UTC
+  AvroText text = AvroText::kNone;
+  std::optional<int64_t> scale;  // of a wide decimal
 
   // A union's branches other than null, or else this type.
   std::vector<const AvroType*> Alternatives() const;

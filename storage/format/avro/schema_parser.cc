@@ -107,13 +107,27 @@ void SetLogicalType(const AvroJson& schema, AvroType& type) {
     hive = logical + "(" + number("maxLength") + ")";
   if (type.plain.kind == TypeKind::kBinary && logical == "decimal")
     hive = "decimal(" + number("precision") + "," + number("scale") + ")";
-  const bool micros = logical.ends_with("timestamp-micros");
-  if (type.kind == AvroKind::kLong && (micros || logical.ends_with("timestamp-millis"))) {
+  const auto is_timestamp_in = [&](const std::string& unit) {
+    return type.kind == AvroKind::kLong && logical.ends_with("timestamp-" + unit);
+  };
+  if (is_timestamp_in("micros")) type.units_per_second = 1'000'000;
+  if (is_timestamp_in("nanos")) type.units_per_second = 1'000'000'000;
+  if (is_timestamp_in("millis") || type.units_per_second > 1000) {
     hive = "timestamp";
-    type.micros_per_unit = micros ? 1 : 1000;
     type.local = logical.starts_with("local-");
   }
   type.logical = hive.empty() ? type.plain : ParseHiveType(hive).value_or(type.plain);
+  const std::string size = type.kind == AvroKind::kFixed ? number("size") : "";
+  if ((type.kind == AvroKind::kInt && logical == "time-millis") ||
+      (type.kind == AvroKind::kLong && logical == "time-micros"))
+    type.text = AvroText::kTime;
+  if (size == "16" && logical == "uuid") type.text = AvroText::kUuid;
+  if (size == "12" && logical == "duration") type.text = AvroText::kDuration;
+  if (type.kind == AvroKind::kBytes && logical == "big-decimal") type.text = AvroText::kBigDecimal;
+  if (type.logical.kind == TypeKind::kBinary && logical == "decimal") {
+    type.text = AvroText::kWideDecimal;
+    type.scale = ParseInt64(number("scale"));
+  }
 }
 
 // Throws if the schema is not valid.

@@ -6,6 +6,7 @@ from decimal import Decimal
 
 from brokers import PARTITIONS, KafkaTest
 
+from tests.support.avro_types import LOGICAL_VALUES
 from tests.support.harness import ALL_TYPES, ALL_VALUES
 
 
@@ -78,6 +79,21 @@ class Messages(KafkaTest):
         errors = [row["error"] for row in sorted(self.read(rejects), key=lambda row: row["kafka_offset"])]
         for error, expected in zip(errors, ["does not fit the schema", "no such schema", "the id of a schema"], strict=True):
             self.assertIn(expected, error)
+
+    def test_avros_logical_types_keep_their_values(self):
+        schema = record(**{name: of for name, (of, _, _) in LOGICAL_VALUES.items()})
+        stored, read = ([{name: values[row][part] for name, (_, _, values) in LOGICAL_VALUES.items()} for row in (0, 1)] for part in (0, 1))
+        # Debezium's name for a row leads to Connect's rules.
+        for serialize in map(self.registry.register, (schema, schema | {"connect.name": "shop.public.orders.Value"})):
+            self.send(*map(serialize, stored))
+        table = self.new_name()
+        self.ingest(table, "--schema-registry", self.registry.url, "--create")
+        self.assert_rows(table, read * 2)
+        table = self.sql_table("(time_millis INT, nanos BIGINT, uuid BINARY, wide DECIMAL(9,2))")
+        self.ingest(table, "--schema-registry", self.registry.url, "--ignore-extra-columns")
+        rows = self.ctl("sql", f"SELECT time_millis, nanos, lower(hex(uuid)), wide FROM {table}", "-o", "hive").splitlines()
+        self.assertCountEqual(rows, [f"{row['time_millis']}\t{row['nanos']}\t{row['uuid'].hex()}\t{text['wide']}"
+                                     for row, text in zip(stored, read)] * 2)
 
     def test_a_bad_message_stops_the_stream_after_those_before_it(self):
         table = self.create("n int")
