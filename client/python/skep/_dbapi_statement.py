@@ -36,6 +36,7 @@ class Statement:
     Attributes:
         keyword: The first word, in upper case.
         may_write: True for every statement that changes rows, and for a few queries that look like one.
+        is_query: It begins as a query does.
         ends_transaction: It is a well-formed COMMIT or ROLLBACK.
     """
 
@@ -48,6 +49,7 @@ class Statement:
         if start is None:
             raise invalid("the statement must begin with a keyword, such as SELECT", field="statement")
         self.keyword = start[1].upper()
+        self.is_query = self.keyword in ("SELECT", "WITH", "FROM", "VALUES")
         if self.keyword in ("WITH", "FROM"):
             self.may_write = "${" in text or bool(re.search(r"(?i)\b(INSERT|UPDATE|DELETE|MERGE)\b", self._code))
         else:

@@ -3,12 +3,18 @@
 from typing import Any
 
 from sqlalchemy import exc, util
-from sqlalchemy.sql import compiler, selectable, sqltypes
+from sqlalchemy.sql import compiler, operators, selectable, sqltypes
 
 from skep._hive_types import ZONED_TIMESTAMP
 
 _ESCAPES = str.maketrans({"\\": "\\\\", "'": "\\'", "\r": "\\r"})
 _MARK, _BACKSLASH = "\ufdd0", "\ufdd1"  # Unicode keeps these for a program's own use
+_EPOCH = "TIMESTAMP '1970-01-01 00:00:00'"
+_PREFIXES = (operators.neg, operators.bitwise_not_op, operators.inv, operators.is_false)
+
+
+def _has_type(element: Any, kind: type) -> bool:
+    return element.type._type_affinity is kind
 
 
 def quoted_text(text: str) -> str:
@@ -75,6 +81,68 @@ class StatementCompiler(compiler.SQLCompiler):
         is_hidden = any(schema_of(one) and one.name.lower() == table.name.lower() for one in others)
         return f"{self.preparer.quote_schema(self.dialect.default_schema_name)}.{text}" if is_hidden else text
 
+    # Hive's operators bind in another order than SQLAlchemy assumes, so each operation within another gets parentheses.
+    def visit_binary(self, binary: Any, *arguments: Any, **options: Any) -> str:
+        text: str = super().visit_binary(binary, *arguments, **options | {"is_operand": True})
+        return f"({text})" if options.get("is_operand") else text
+
+    def visit_unary(self, unary: Any, *arguments: Any, **options: Any) -> str:
+        if unary.operator not in _PREFIXES:
+            return str(super().visit_unary(unary, *arguments, **options))
+        text: str = super().visit_unary(unary, *arguments, **options | {"is_operand": True})
+        return f"({text})" if options.get("is_operand") else text
+
+    def visit_expression_clauselist(self, clauselist: Any, **options: Any) -> str:
+        if not clauselist.group:  # the bounds of BETWEEN
+            return str(super().visit_expression_clauselist(clauselist, **options))
+        is_condition = clauselist.operator in (operators.and_, operators.or_)
+        text: str = super().visit_expression_clauselist(clauselist, **options | {"is_operand": not is_condition})
+        return f"({text})" if options.get("is_operand") else text
+
+    def visit_grouping(self, grouping: Any, *arguments: Any, **options: Any) -> str:
+        return str(super().visit_grouping(grouping, *arguments, **options | {"is_operand": False}))
+
+    def visit_neg_unary_operator(self, unary: Any, operator: Any, **options: Any) -> str:
+        return f"- {self.process(unary.element, **options)}"  # --1 would begin a comment
+
+    def _term(self, term: Any, options: dict[str, Any]) -> str:
+        """SQLAlchemy passes and stores an `Interval` as the timestamp that lies so long after 1970."""
+        text: str = self.process(term, **options | {"is_operand": True})
+        return f"({text} - {_EPOCH})" if _has_type(term, sqltypes.Interval) else text
+
+    def _sum(self, whole: Any, sign: str, terms: Any, options: dict[str, Any]) -> str:
+        text = sign.join(self._term(term, options) for term in terms)
+        if _has_type(whole, sqltypes.Interval):
+            return f"{_EPOCH} + ({text})"
+        is_zoned = any(_has_type(term, sqltypes.Interval) for term in terms) and any(getattr(term.type, "timezone", False) for term in terms)
+        return f"CAST({text} AS {ZONED_TIMESTAMP})" if is_zoned else text
+
+    def visit_extract(self, extract: Any, **options: Any) -> str:
+        return f"EXTRACT({extract.field} FROM {self._term(extract.expr, options)})"
+
+    def visit_add_expression_clauselist(self, terms: Any, operator: Any, **options: Any) -> str:
+        return self._sum(terms, " + ", terms.clauses, options)
+
+    def visit_add_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        return self._sum(binary, " + ", (binary.left, binary.right), options)
+
+    def visit_sub_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        if _has_type(binary.left, sqltypes.Date) and _has_type(binary.right, sqltypes.Date):
+            return f"datediff({self._generate_generic_binary(binary, ', ', **options)})"
+        return self._sum(binary, " - ", (binary.left, binary.right), options)
+
+    def visit_floordiv_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        if not (_has_type(binary.left, sqltypes.Integer) and _has_type(binary.right, sqltypes.Integer)):
+            return str(super().visit_floordiv_binary(binary, operator, **options))
+        # Hive divides integers as doubles, which have too few digits.
+        return f"CAST(floor(CAST({self._generate_generic_binary(binary, ' AS DECIMAL(19, 0)) / ', **options)}) AS BIGINT)"
+
+    def visit_bitwise_lshift_op_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        return f"shiftleft(CAST({self._generate_generic_binary(binary, ' AS BIGINT), ', **options)})"
+
+    def visit_bitwise_rshift_op_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        return f"shiftright(CAST({self._generate_generic_binary(binary, ' AS BIGINT), ', **options)})"
+
     def limit_clause(self, select: Any, **options: Any) -> str:
         limit, offset = select._limit_clause, select._offset_clause
         text = f"\n LIMIT {2**62 if limit is None else self.process(limit, **options)}"
@@ -85,8 +153,11 @@ class StatementCompiler(compiler.SQLCompiler):
 
     def render_literal_value(self, value: Any, type_: Any) -> str:
         text: str = super().render_literal_value(value, type_)
-        is_text = text.startswith("'") and text.endswith("'")
-        return quoted_text(text[1:-1].replace("''", "'")) if is_text else text
+        if not (text.startswith("'") and text.endswith("'")):
+            return text
+        timestamp = "TIMESTAMPLOCALTZ " if getattr(value, "tzinfo", None) else "TIMESTAMP "
+        keyword = {sqltypes.Date: "DATE ", sqltypes.DateTime: timestamp}.get(type_._type_affinity, "")
+        return keyword + quoted_text(text[1:-1].replace("''", "'"))
 
     def visit_like_op_binary(self, binary: Any, operator: Any, **options: Any) -> str:
         """Hive has no ESCAPE clause. A backslash escapes % and _, and otherwise stands for itself."""

@@ -202,6 +202,7 @@ class Connection:
         self._sql = sql
         self._autocommit = autocommit
         self._nanoseconds = nanoseconds
+        self._isolation: str | None = None  # SQLAlchemy's level, if a query begins a transaction too
         self._lock = threading.RLock()
         # Only in "open" does `_sql` have a transaction. "failed" lasts until a commit or rollback. "commit failed"
         # lasts until the next statement or rollback, so that repeating the commit does not look like success.
@@ -296,7 +297,8 @@ class Connection:
                 (self.commit if statement.keyword == "COMMIT" else self.rollback)()
                 return None
             self._start_statement()
-            begins = statement.may_write and self._state == "idle" and not self._autocommit
+            is_isolated = statement.is_query and self._isolation is not None
+            begins = (statement.may_write or is_isolated) and self._state == "idle" and not self._autocommit
             if begins:
                 self._begin()
             result = self._send(text, _parameter_row(parameters))
@@ -304,7 +306,7 @@ class Connection:
                 self._state = "open"
             elif statement.keyword in ("COMMIT", "ROLLBACK"):
                 self._state = "idle"
-            elif begins and result.schema.names:  # a query after all
+            elif begins and result.schema.names and not is_isolated:  # a query after all
                 self.commit()
             return result
 
@@ -384,7 +386,7 @@ class Connection:
 
     def _begin(self) -> None:
         self._state = "open"
-        self._send("BEGIN")
+        self._send(f"BEGIN ISOLATION LEVEL {self._isolation or 'SNAPSHOT'}")
 
     def _send(self, text: str, parameters: pa.RecordBatch = _NO_PARAMETERS) -> SqlResult:
         batches, message, changed_rows, notes = interruptible(

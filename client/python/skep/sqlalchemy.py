@@ -4,9 +4,11 @@
     engine = sqlalchemy.create_engine("skep://host:7083/sales")   # a server, and the default database
 """
 
+import functools
 import itertools
 import os
 import re
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from types import ModuleType
@@ -42,6 +44,7 @@ _TYPES: dict[str, Callable[..., Any]] = {
     _hive_types.ZONED_TIMESTAMP: lambda: sqltypes.TIMESTAMP(timezone=True),
 }
 _OPTIONS: dict[str, Callable[[Any], Any]] = {"timeout": float, "lock_timeout": float, "cache_bytes": int, "autocommit": util.asbool}
+_SNAPSHOT_LEVELS = ("SNAPSHOT", "SERIALIZABLE")
 _NAME = r"`((?:[^`]|``)*)`"
 
 
@@ -49,14 +52,34 @@ def _names_in(text: str) -> list[str]:
     return [name.replace("``", "`") for name in re.findall(_NAME, text)]
 
 
+def _frame_of(table: Any) -> Any:
+    """The columns that pandas' `SQLTable` writes."""
+    return table.frame.reset_index(drop=True) if table.index is None else table.frame.rename_axis(table.index).reset_index()
+
+
+@functools.cache
+def _keep_nanoseconds(pandas_table: Any) -> None:
+    """`to_sql` cuts timestamps before any dialect sees them, and has no hook for that. Other databases are not affected."""
+    original = pandas_table.insert_data
+
+    def insert_data(table: Any) -> Any:
+        names, columns = original(table)
+        if isinstance(getattr(table.pd_sql.con, "dialect", None), SkepDialect):
+            for index, (_, values) in enumerate(_frame_of(table).items()):
+                if values.dtype.kind == "M" and "[ns" in str(values.dtype) and values.dt.nanosecond.any():
+                    columns[index] = values.astype(object).where(values.notna(), None).to_numpy()
+        return names, columns
+
+    pandas_table.insert_data = insert_data
+
+
 def insert_frame(table: Any, connection: Any, keys: list[str], _rows: object) -> int:
     """A `method` for pandas' `to_sql`, which writes the frame by columns, with the conversions of `Transaction.insert`."""
     if getattr(table, "skep_has_written", False):  # the first chunk stands for all
         return 0
     table.skep_has_written = True
-    frame = table.frame.reset_index(drop=True) if table.index is None else table.frame.rename_axis(table.index).reset_index()
     name = connection.dialect.identifier_preparer.format_table(table.table)
-    return int(connection.connection.dbapi_connection._insert(name, frame.set_axis(keys, axis="columns")))
+    return int(connection.connection.dbapi_connection._insert(name, _frame_of(table).set_axis(keys, axis="columns")))
 
 
 class SkepDialect(default.DefaultDialect):
@@ -65,6 +88,9 @@ class SkepDialect(default.DefaultDialect):
     An example is `skep://?endpoint=unix:/run/skep/skepd.sock&database=sales`. A local warehouse stays open until
     `engine.dispose()`.
 
+    At the default `isolation_level`, READ COMMITTED, each query before a transaction's first write has a snapshot of its own.
+    With SNAPSHOT or SERIALIZABLE, the first query begins the transaction. The fourth level is AUTOCOMMIT.
+
     Reflection gives tables, views, columns, comments and constraints. SQLAlchemy's suite for dialects passes, with these
     features left out:
 
@@ -72,7 +98,7 @@ class SkepDialect(default.DefaultDialect):
     - Keys are stored but not enforced, no column generates its values, and `CREATE INDEX` does nothing.
     - There is no type for a time of day. Arrays, maps and structs are reflected without a type, and JSON is stored as a string.
     - There are no sequences, savepoints, `RETURNING` or `WITH RECURSIVE`, and no expressions in `LIMIT`.
-    - A transaction cannot create, alter or drop a table after its first write.
+    - A transaction cannot create, alter or drop a table after its first write, or with SNAPSHOT or SERIALIZABLE its first query.
     """
 
     name = driver = "skep"
@@ -124,17 +150,18 @@ class SkepDialect(default.DefaultDialect):
         return isinstance(e, dbapi.InterfaceError) and "connection is closed" in str(e)
 
     def get_isolation_level_values(self, dbapi_conn: Any) -> list[Any]:
-        return ["SNAPSHOT", "AUTOCOMMIT"]
+        return ["READ COMMITTED", *_SNAPSHOT_LEVELS, "AUTOCOMMIT"]
 
     def get_isolation_level(self, dbapi_connection: Any) -> Any:
-        return "SNAPSHOT"
+        return dbapi_connection._isolation or "READ COMMITTED"
 
     def get_default_isolation_level(self, dbapi_conn: Any) -> Any:
         """The pool returns each connection to this level, so it must include the URL's `autocommit`."""
-        return "AUTOCOMMIT" if dbapi_conn.autocommit else "SNAPSHOT"
+        return "AUTOCOMMIT" if dbapi_conn.autocommit else self.get_isolation_level(dbapi_conn)
 
     def set_isolation_level(self, dbapi_connection: Any, level: str) -> None:
         dbapi_connection.autocommit = level == "AUTOCOMMIT"
+        dbapi_connection._isolation = level if level in _SNAPSHOT_LEVELS else None
 
     def detect_autocommit_setting(self, dbapi_conn: Any) -> bool:
         return bool(dbapi_conn.autocommit)
@@ -170,6 +197,8 @@ class SkepDialect(default.DefaultDialect):
     def has_table(self, connection: Any, table_name: str, schema: str | None = None, **_: Any) -> bool:
         self._ensure_has_table_connection(connection)
         self._last_asked = table_name
+        if pandas_table := getattr(sys.modules.get("pandas.io.sql"), "SQLTable", None):  # `to_sql` always asks this first
+            _keep_nanoseconds(pandas_table)
         return table_name.lower() in self._show(connection, "TABLES", schema, table_name.lower())
 
     def _full_name(self, connection: Any, table: str, schema: str | None, options: dict[str, Any]) -> str:

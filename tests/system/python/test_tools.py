@@ -76,6 +76,23 @@ class Frames(PackageTest):
             frame.to_sql(table[1], self.engine, schema=table[0], if_exists="append", index=False, chunksize=1000)
         self.assert_rows(".".join(table), [])
 
+    def test_to_sql_keeps_nanoseconds(self):
+        times = pd.to_datetime(["2026-01-02 03:04:05.123456789", None])
+        frame = pd.DataFrame({"k": [1, 2], "at": times, "instant": times.tz_localize("UTC"),
+                              "arrow": pd.array(times, "timestamp[ns][pyarrow]")}, times.rename("key"))
+        for method in None, "multi", skep.sqlalchemy.insert_frame:
+            frame.to_sql("fine", self.engine, if_exists="replace", method=method)
+            read = pd.read_sql("SELECT * FROM fine ORDER BY k", f"{self.url}&timestamps=ns", index_col="key")
+            pd.testing.assert_frame_equal(read, frame.astype({"arrow": times.dtype}))
+        self.assertRaisesRegex(pd.errors.DatabaseError, "timestamps", pd.read_sql, "SELECT * FROM fine", self.engine)
+        frame[["at"]].to_sql("other", other := sa.create_engine("sqlite://"), index=False)
+        self.assertEqual(pd.read_sql("other", other)["at"][0], times[0].floor("us"))
+
+    def test_to_sql_keeps_the_digits_of_an_id(self):
+        table = self.table({"k": "string"})
+        pd.DataFrame({"k": [12345678, None]}).to_sql(table.split(".")[1], self.engine, if_exists="append", index=False)
+        self.assert_rows(table, [{"k": "12345678"}, {"k": None}])
+
     def test_a_table_with_capitals_is_replaced_and_read(self):
         for keys in [1], [2]:
             pd.DataFrame({"k": keys}).to_sql("Mixed", self.engine, if_exists="replace", index=False)
@@ -127,6 +144,53 @@ class Dialect(PackageTest):
             with engine.connect().execution_options(**options) as connection:
                 connection.exec_driver_sql(f"INSERT INTO {table} VALUES ({key})")
         self.assertEqual(self.values(table), [0, 1, 2])
+
+    def engine(self, **options):
+        engine = sa.create_engine(f"skep://?endpoint={self.session.endpoint}", **options)
+        self.addCleanup(engine.dispose)
+        return engine
+
+    def test_a_snapshot_begins_with_the_first_read(self):
+        table = self.table({"k": "int"}, {"k": [100]})
+        select, plain = sa.text(f"SELECT k FROM {table}"), self.engine(pool_size=1)
+        for engine in self.engine(isolation_level="SNAPSHOT"), plain.execution_options(isolation_level="SNAPSHOT"):
+            with self.assertRaises(sa.exc.OperationalError) as caught, engine.begin() as connection:
+                self.assertEqual(connection.get_isolation_level(), "SNAPSHOT")
+                before = connection.scalar(select)
+                self.session.sql(f"UPDATE {table} SET k = k + 50")
+                self.assertEqual(connection.scalar(select), before)
+                connection.execute(sa.text(f"UPDATE {table} SET k = :k"), {"k": before - 10})
+            self.assertEqual((caught.exception.orig.reason, self.values(table)), ("WRITE_CONFLICT", [before + 50]))
+            pd.DataFrame({"k": [1]}).to_sql("isolated", engine, if_exists="replace", index=False)
+            self.assertEqual(list(pd.read_sql("isolated", engine).k), [1])
+            self.assertEqual(self.session.transactions(), [])
+        with plain.connect() as connection:
+            self.assertEqual((connection.get_isolation_level(), connection.scalar(select)), ("READ COMMITTED", 200))
+            self.assertEqual(self.session.transactions(), [])
+
+    def test_serializable_refuses_a_write_after_a_stale_read(self):
+        read, written = self.table({"k": "int"}), self.table({"k": "int"})
+        with self.assertRaises(sa.exc.OperationalError), self.engine(isolation_level="SERIALIZABLE").begin() as connection:
+            connection.exec_driver_sql(f"SELECT k FROM {read}")
+            self.append(read, {"k": [1]})
+            connection.exec_driver_sql(f"INSERT INTO {written} VALUES (1)")
+        self.assertEqual(self.values(written), [])
+
+    def test_arithmetic_agrees_with_pythons(self):
+        hour, noon, day = datetime.timedelta(hours=1, microseconds=5), datetime.datetime(2026, 1, 2, 12), datetime.date(2026, 3, 1)
+        at, span, big = sa.literal(noon), sa.literal(hour), 2**62 + 3
+        instant = noon.replace(tzinfo=datetime.timezone(datetime.timedelta(hours=-3)))
+        cases = [(at - hour, noon - hour), (span + at, noon + hour), (at + span + span, noon + 2 * hour), (at - (span - hour * 3), noon + 2 * hour),
+                 (at - (at + hour), -hour), (span + span, 2 * hour), (at - (noon - 2 * hour) > hour, True), (sa.func.now() - hour > noon, True),
+                 (sa.extract("day", at - (noon - 50 * hour)), 2), (sa.literal(instant) + hour, instant + hour),
+                 (sa.literal(day) - noon.date(), 58), (sa.literal(day) + datetime.timedelta(days=1), datetime.datetime(2026, 3, 2)),
+                 (sa.literal(big) // 2, big // 2), (sa.literal(-big) // (big - 1), -2), (sa.literal(1).bitwise_lshift(40), 2**40),
+                 (-sa.literal(-5, literal_execute=True), 5),
+                 *((sa.literal(value, literal_execute=True), value) for value in (day, noon, instant))]
+        with self.engine().connect() as connection:
+            for expression, expected in cases:
+                with self.subTest(str(expression)):
+                    self.assertEqual(connection.scalar(sa.select(expression)), expected)
 
     def test_sqlalchemys_suite(self):
         self.session.sql("CREATE DATABASE test_schema")

@@ -18,7 +18,7 @@ LACKING = """
 
 class Requirements(SuiteRequirements):
     def get_isolation_levels(self, config):
-        return {"default": "SNAPSHOT", "supported": ["SNAPSHOT", "AUTOCOMMIT"]}
+        return {"default": "READ COMMITTED", "supported": ["READ COMMITTED", "SNAPSHOT", "SERIALIZABLE", "AUTOCOMMIT"]}
 
 
 for names, answer in (OFFERED, exclusions.open), (LACKING, exclusions.closed):

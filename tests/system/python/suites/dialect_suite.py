@@ -16,7 +16,6 @@ LEFT_OUT = {
     "there are no indexes": ["LongNameBlowoutTest.test_long_convention_name"],
     "there is no WITH RECURSIVE": ["CTETest.test_select_recursive_round_trip"],
     "definitions cannot change after a transaction's first write": ["TableViaSelectTest.test_view_dependencies_with_metadata"],
-    "it needs a second isolation level": ["IsolationLevelTest.test_dialect_user_setting_is_restored"],
     "they compare the text of a statement, in which the dialect quotes every name": ["PostCompileParamsTest", "DistinctOnTest"],
 }
 
