@@ -100,8 +100,11 @@ class DaemonTest(unittest.TestCase):
 
     @classmethod
     def start_daemon(cls):
-        cls.daemon = Skepd(cls.skepd_command(), cls.home / "log")
-        cls.daemon.await_ready(lambda: (cls.home / "socket").exists() and cls.try_ctl("status").returncode == 0)
+        """Afterwards the log has the ports of this start. The socket answers before that."""
+        log = cls.home / "log"
+        earlier = log.stat().st_size if log.exists() else 0
+        cls.daemon = Skepd(cls.skepd_command(), log)
+        cls.daemon.await_ready(lambda: b"daemon.ready" in log.read_bytes()[earlier:])
 
     @classmethod
     def stop_daemon(cls):

@@ -16,7 +16,6 @@ class MonitorTest(SqlTest):
         return (self.home / "log").read_text()
 
     def url(self):
-        wait_for(lambda: "monitor.ready" in self.log(), "the HTTP server")
         return re.findall(r"http://127.0.0.1:\d+", self.log())[-1]
 
     def get(self, path):

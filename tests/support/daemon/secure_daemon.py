@@ -119,7 +119,6 @@ class SecureDaemonTest(DaemonTest):
         return path
 
     def tcp(self):
-        wait_for(lambda: "daemon.ready" in (self.home / "log").read_text(), "the ports")  # the socket answers earlier
         return re.findall(r"daemon.ready .*(127.0.0.1:\d+)", (self.home / "log").read_text())[-1]
 
     def client(self, user):

@@ -8,7 +8,7 @@ from thrift.protocol.TBinaryProtocol import TBinaryProtocol
 from thrift.transport.TSocket import TSocket
 from thrift.transport.TTransport import TBufferedTransport
 
-from tests.support.harness import DaemonTest, wait_for
+from tests.support.harness import DaemonTest
 
 ORC = "org.apache.hadoop.hive.ql.io.orc.Orc"
 
@@ -43,7 +43,6 @@ class EndpointTest(DaemonTest):
 
     @classmethod
     def port(cls):
-        wait_for(lambda: "thrift.ready" in (cls.home / "log").read_text(), "the port")  # the socket answers earlier
         return int(re.findall(r"thrift.ready .*127.0.0.1:(\d+)", (cls.home / "log").read_text())[-1])
 
     def connect(self, socket=None):
