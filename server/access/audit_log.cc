@@ -34,7 +34,8 @@ constexpr std::string_view kTargetFields[] = {
     "name",         "new_name",      "partition", "partitions",
     "purge",        "seconds",       "successor", "table",
     "to",           "txn_id",        "txn_ids",   "user",
-    "write_set",    "writes"};
+    "write_set",    "writes",        "operation", "file_changes",
+    "kind"};
 
 // `index` is -1 for a field that is not repeated.
 std::string FieldText(const Message& message, const FieldDescriptor* field, int index) {

@@ -121,7 +121,11 @@ absl::Status RequestCheck::CheckAlteration(const v1::TableAlteration& alteration
 
 absl::Status RequestCheck::Check(v1::CommitTransactionRequest& request) {
   audited_ |= !request.alterations().empty();
-  for (const auto& writes : request.write_set()) SKEP_RETURN_IF_ERROR(MayChange(writes.table()));
+  for (const auto& writes : request.write_set()) {
+    for (const v1::PartitionWrite& write : writes.writes())
+      audited_ |= write.operation() == v1::WRITE_OPERATION_OVERWRITE;
+    SKEP_RETURN_IF_ERROR(MayChange(writes.table()));
+  }
   for (const auto& property : request.properties())
     SKEP_RETURN_IF_ERROR(MayChange(property.table()));
   for (const auto& alteration : request.alterations())

@@ -54,7 +54,6 @@ def page(connection, path, authorization=None):
 
 
 def ports_of(home):
-    wait_for(lambda: "daemon.ready" in (home / "log").read_text(), "the ports")  # the socket answers earlier
     log = (home / "log").read_text()
     return [int(re.findall(rf"{event}.ready .*?[0-9]\.[0-9]:(\d+)", log)[-1]) for event in ("daemon", "monitor")]
 
@@ -240,6 +239,17 @@ class PagesWithAuthentication(SecureDaemonTest):
 
 
 class Audit(OpenDaemon):
+    def test_it_records_a_truncate_and_no_insert(self):
+        def targets(statement):
+            before = len(self.audit())
+            self.ctl("sql", statement)
+            return "; ".join(event["target"] for event in self.audit()[before:])
+
+        self.ctl("sql", "CREATE TABLE a (k int) PARTITIONED BY (p int); CREATE EXTERNAL TABLE e (k int); INSERT INTO e VALUES (1)")
+        self.assertEqual(targets("INSERT INTO a VALUES (1, 1), (2, 2); DELETE FROM a WHERE k = 2"), "")
+        self.assertRegex(targets("TRUNCATE TABLE a PARTITION (p = 1)"), 'default.a .*"p=1" operation=WRITE_OPERATION_OVERWRITE')
+        self.assertRegex(targets("TRUNCATE TABLE e FORCE"), "default.e .*kind=KIND_OVERWRITE")
+
     def test_it_says_who_changed_what(self):
         self.ctl("sql", "CREATE DATABASE d; CREATE TABLE d.t (k int) TBLPROPERTIES ('team'='a', 'old'='x', 'jdbc.password'='sesame')")
         for statement, change in (
