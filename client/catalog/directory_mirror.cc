@@ -161,11 +161,6 @@ absl::Status DirectoryMirror::Compare(const Tree& source, const Tree& copy) {
   return absl::OkStatus();
 }
 
-absl::Status DirectoryMirror::CheckDestination(const Tree& copy) {
-  SKEP_RETURN_IF_ERROR(CheckNoLinks(copy));
-  return fs::CheckReadersCanStay(fs_, options_.from, options_.to);
-}
-
 absl::Status DirectoryMirror::CompareAndAsk(const Tree& source, const Tree& copy) {
   SKEP_RETURN_IF_ERROR(Compare(source, copy));
   for (const auto& [name, info] : copy) {
@@ -286,13 +281,15 @@ absl::StatusOr<DirectoryMirror::File> DirectoryMirror::Copy(const std::string& n
 
 // A base or delta inherits its permissions, as it did in the source.
 absl::Status DirectoryMirror::LimitAccess(const Tree& source) {
-  SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs_, options_.to, {options_.from}));
+  const auto is_delta = [](const auto& e) { return acid::IsAcidDirName(fs::BaseName(e.first)); };
+  const int depth = std::ranges::any_of(source, is_delta) ? fs::kAnyDepth : 1;
+  SKEP_RETURN_IF_ERROR(fs::LimitAccess(fs_, options_.to, {options_.from}, depth));
   for (const auto& [name, info] : source) {
     if (IsFile(info) || acid::IsAcidDirName(fs::BaseName(name)) || !limited_.insert(name).second)
       continue;
     SKEP_RETURN_IF_ERROR(poll_());
-    SKEP_RETURN_IF_ERROR(
-        fs::LimitAccess(fs_, fs::JoinPath(options_.to, name), {fs::JoinPath(options_.from, name)}));
+    SKEP_RETURN_IF_ERROR(fs::LimitAccess(
+        fs_, fs::JoinPath(options_.to, name), {fs::JoinPath(options_.from, name)}, depth));
   }
   return absl::OkStatus();
 }
@@ -339,7 +336,7 @@ absl::StatusOr<bool> DirectoryMirror::Update() {
   absl::StatusOr<Tree> copy = ListTree(options_.to);
   if (absl::IsNotFound(copy.status()) && !claimed_) copy = Tree();
   SKEP_RETURN_IF_ERROR(copy.status());
-  if (!claimed_) SKEP_RETURN_IF_ERROR(CheckDestination(*copy));
+  if (!claimed_) SKEP_RETURN_IF_ERROR(CheckNoLinks(*copy));
   SKEP_RETURN_IF_ERROR(CompareAndAsk(source, *copy));
   if (!claimed_) SKEP_RETURN_IF_ERROR(Claim(source, *copy));
   SKEP_ASSIGN_OR_RETURN(const bool removed, RemoveDiffering(source, *copy));

@@ -70,7 +70,6 @@ class DirectoryMirror {
   absl::Status WriteMarker(std::string_view name, const std::string& text);
   absl::Status RemoveMarker(std::string_view name);
   absl::Status Claim(const Tree& source, const Tree& copy);
-  absl::Status CheckDestination(const Tree& copy);
   absl::Status CheckPartOfSource(const Tree& source, const Tree& copy);
   // Brings `files_` up to date: it gets the files that are equal in both trees.
   absl::Status Compare(const Tree& source, const Tree& copy);

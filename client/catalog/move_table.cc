@@ -21,6 +21,7 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/permissions.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/attachment_keys.h"
 #include "storage/model/errors.h"
@@ -47,6 +48,8 @@ class TableMover {
 
   absl::StatusOr<MovedTable> Run() {
     SKEP_RETURN_IF_ERROR(Plan());
+    for (const auto& one : plan_.directories())
+      if (!source_missing_) SKEP_RETURN_IF_ERROR(CheckReadersCanStay(fs_, one.from(), one.to()));
     if (plan_.directories().empty() || options_.dry_run) return Result();
     SKEP_RETURN_IF_ERROR(NoteDestinations());
     if (!source_missing_) SKEP_RETURN_IF_ERROR(CopyWhileInUse());

@@ -1,5 +1,7 @@
 #include "storage/fs/permissions.h"
 
+#include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
@@ -9,6 +11,8 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/fs/posix/posix_file_system.h"
+#include "storage/fs/storage_fault.h"
+#include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 
 namespace skep::fs {
@@ -38,11 +42,24 @@ Permissions Intersect(Permissions a, Permissions b) {
   return {.owner = a.owner, .group = a.group, .mode = (a.mode & 07700) | members << 3};
 }
 
-// Of a directory that only has to be searched.
-Permissions AsPassage(Permissions one) {
-  one.mode = (one.mode & 07700) | (one.mode & 011) * 07;
-  one.acl_floor = (one.acl_floor & 01) * 07;
+// Of a directory that only has to be searched, or of a file that only has to be read.
+Permissions AsPassage(Permissions one, bool is_file = false) {
+  const int shift = is_file ? 2 : 0;
+  one.mode = (one.mode & 07700) | (one.mode >> shift & 011) * 07;
+  one.acl_floor = (one.acl_floor >> shift & 01) * 07;
   return one;
+}
+
+// What the ACL of a file can have in common with that of a directory, on HDFS or in Linux's form.
+std::string ReadBitsOf(std::string acl) {
+  if (acl.starts_with('\2')) {
+    for (size_t at = 6; at < acl.size(); at += 8) acl[at] &= 04;
+    return acl;
+  }
+  std::string kept;
+  for (const std::string_view entry : SplitText(acl, ','))
+    if (!entry.starts_with("default:")) kept += entry.substr(0, entry.size() - 2);
+  return kept;
 }
 
 // Whether a directory above `place` keeps out the same users as `passage`.
@@ -69,11 +86,40 @@ absl::StatusOr<std::vector<absl::StatusOr<Permissions>>> GetAllPermissions(
   return found;
 }
 
+// The data files below `sources` (true), and the directories in between (false). An empty file may
+// not have its permissions yet. What cannot be listed cannot be copied either.
+absl::StatusOr<std::map<std::string, bool>> ListContents(FileSystem& fs,
+                                                         const std::vector<std::string>& sources,
+                                                         int depth) {
+  std::vector<std::map<std::string, bool>> found(sources.size());
+  const auto list = [&](size_t i) {
+    const auto visit = [&](TreeEntry& entry) {
+      const bool is_hidden = entry.name.starts_with('.') || entry.name.starts_with('_');
+      entry.skip = is_hidden || entry.depth >= depth || entry.name.find('=') != entry.name.npos;
+      if (is_hidden || entry.kind != EntryKind::kFile || SizeOf(fs, entry).value_or(1) == 0)
+        return absl::OkStatus();
+      for (std::string path = entry.path; path.size() > sources[i].size(); path = ParentPath(path))
+        found[i].emplace(path, path == entry.path);
+      return absl::OkStatus();
+    };
+    if (IsInCloud(sources[i])) return absl::OkStatus();
+    return WalkTree(fs, sources[i], visit, [](const absl::Status& why, const std::string&) {
+      return FaultOf(why) == StorageFault::kUnreachable ? why : absl::OkStatus();
+    });
+  };
+  std::map<std::string, bool> all;
+  if (depth == 0 || sources.empty()) return all;
+  SKEP_RETURN_IF_ERROR(ParallelFor(RequestLimit(sources[0]), sources.size(), list));
+  for (auto& some : found) all.merge(some);
+  return all;
+}
+
 // Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
 // `conflict` gets a directory that leaves only the owner because it admits another group.
 absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
                                         const std::vector<std::string>& sources,
                                         const std::string& target,
+                                        int depth,
                                         std::string* conflict = nullptr) {
   if (IsInCloud(target) || !fs.CapabilitiesAt(target).permissions) return Permissions();
   const std::string place = Locate(fs, target).spelling();
@@ -85,13 +131,21 @@ absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
          dir = ParentPath(dir))
       gates.push_back(dir);
   }
+  SKEP_ASSIGN_OR_RETURN(const auto contents, ListContents(fs, {read.begin(), read.end()}, depth));
+  for (const auto& [path, is_file] : contents) gates.push_back(path);
   SKEP_ASSIGN_OR_RETURN(const auto found, GetAllPermissions(fs, gates));
   Permissions readers;
   int group_write = 0;
   for (size_t i = 0; i < gates.size(); ++i) {
     const bool is_source = read.contains(gates[i]);
     Permissions gate = found[i].value_or(Permissions());
-    if (!is_source) gate = AsPassage(gate);
+    const auto inner = contents.find(gates[i]);
+    if (!is_source) gate = AsPassage(gate, inner != contents.end() && inner->second);
+    if (inner != contents.end()) {
+      if (ReadBitsOf(gate.acl) == ReadBitsOf(readers.acl)) gate.acl = readers.acl;
+      if (MemberBits(gate) != 0) gate.owner = readers.owner;  // any member may have written it
+      if (AdmitTheSame(Intersect(readers, gate), readers)) continue;
+    }
     if (is_source && found[i].ok()) group_write |= gate.mode & 020;
     if (IsOpenToAll(gate)) {
       if (IsOpenToAll(readers) && i == 0) readers = gate;
@@ -140,38 +194,44 @@ absl::Status CloseTo(FileSystem& fs,
 
 absl::Status LimitAccess(FileSystem& fs,
                          const std::string& dir,
-                         const std::vector<std::string>& sources) {
-  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir));
+                         const std::vector<std::string>& sources,
+                         int depth) {
+  // On the way into or out of their table's trash or staging directory, files keep their modes.
+  const size_t own = dir.rfind("/.skep-");
+  const auto stays = [&](const std::string& one) { return HasPathPrefix(one, dir.substr(0, own)); };
+  if (own != dir.npos && std::ranges::all_of(sources, stays)) depth = 0;
+  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir, depth));
   if (!IsOpenToAll(readers)) SKEP_RETURN_IF_ERROR(fs.CreateDirectories(dir));
   return CloseTo(fs, dir, readers, /*may_replace=*/true);
 }
 
 absl::Status CheckReadersCanStay(FileSystem& fs, const std::string& from, const std::string& to) {
   std::string conflict;
-  SKEP_RETURN_IF_ERROR(FindReaders(fs, {from}, to, &conflict).status());
+  SKEP_RETURN_IF_ERROR(FindReaders(fs, {from}, to, kAnyDepth, &conflict).status());
   if (conflict.empty()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLocationNotAllowed,
-      fmt::format(
-          "{0} and {1} admit different groups, and the copy could have only one of them; give a "
-          "directory above {2} the permissions of {1}",
-          Printable(from),
-          Printable(conflict),
-          Printable(to)),
+      fmt::format("{} and {} admit different groups, and the copy could have only one of them; {}",
+                  Printable(from),
+                  Printable(conflict),
+                  HasPathPrefix(conflict, Locate(fs, from).spelling())
+                      ? "give the directory and all in it the same group and ACL"
+                      : "give a directory above " + Printable(to) + " the permissions of " +
+                            Printable(conflict)),
       {{"path", to}});
 }
 
 absl::Status CreateOutputDirectory(FileSystem& fs,
                                    const std::string& dir,
                                    const std::vector<std::string>& sources) {
-  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir));
+  SKEP_ASSIGN_OR_RETURN(const Permissions readers, FindReaders(fs, sources, dir, kAnyDepth));
   PosixFileSystem local(NewFileAccess::kUmask);
   SKEP_RETURN_IF_ERROR((IsUri(dir) ? fs : local).CreateDirectories(dir));
   return CloseTo(fs, dir, readers, /*may_replace=*/false);
 }
 
 absl::Status RenameKeepingAccess(FileSystem& fs, const std::string& from, const std::string& to) {
-  SKEP_ASSIGN_OR_RETURN(Permissions readers, FindReaders(fs, {from}, to));
+  SKEP_ASSIGN_OR_RETURN(Permissions readers, FindReaders(fs, {from}, to, /*depth=*/0));
   if (!IsOpenToAll(readers)) {
     SKEP_ASSIGN_OR_RETURN(const Permissions parent, fs.GetPermissions(ParentPath(to)));
     if (MemberBits(readers) != 0) readers.owner = fs.GetPermissions(from).value_or(readers).owner;

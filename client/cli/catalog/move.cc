@@ -42,8 +42,6 @@ class MoveJob {
     const std::string& location = reply.table().location();
     if (location.empty())
       return MakeError(ErrorReason::kOperationNotAllowed, text + " is a view, and has no files");
-    if (run_.global().dry_run)
-      SKEP_RETURN_IF_ERROR(fs::CheckReadersCanStay(run_.io().fs, location, to_));
     if (location != to_) return MoveOne(reply.table(), location, to_);
     run_.Say(name.ToString() + " is already at " + to_);
     return absl::OkStatus();
@@ -205,7 +203,7 @@ class MoveJob {
     if (!before.ok() ||
         !std::ranges::includes(*before, moved, {}, &fs::DirEntry::name, &fs::DirEntry::name))
       return absl::OkStatus();
-    return fs::LimitAccess(fs, to, {from});
+    return fs::LimitAccess(fs, to, {from}, /*depth=*/0);
   }
 
   // New tables go there. It is set last, because the old one says which tables are to move.

@@ -38,6 +38,13 @@ def close(directory, kind):
         subprocess.run(["setfacl", "-m", f"u:{NAMED}:rx", directory], check=True)
 
 
+def close_files(directory, kind):
+    """Leaves the directories as they are."""
+    for file in files_in(directory):
+        os.chown(file, -1, GROUP if kind == "team" else -1)
+        os.chmod(file, 0o640 if kind == "team" else 0o600)
+
+
 class Site(DaemonTest):
     @classmethod
     def start_daemon(cls):
@@ -116,6 +123,61 @@ class UsualUmask(Site):
             for name in (view, copy, moved):
                 self.assert_readers(self.location(name), READERS[kind])
 
+    def assert_copies(self, table, readers):
+        view, copy, moved = (self.new_name() for _ in range(3))
+        export, result = (self.out / f"{table}-{name}" for name in ("export", "result"))
+        self.assert_readers(self.location(table), readers)
+        self.sql(f"EXPORT TABLE {table} TO '{export}'", f"INSERT OVERWRITE DIRECTORY '{result}' SELECT * FROM {table}",
+                 f"CREATE MATERIALIZED VIEW {view} AS SELECT k FROM {table}")
+        self.ctl("iceberg", "sync", table, "--to", copy)
+        self.ctl("move", "table", table, self.location(moved))
+        for directory in (export / "_data", result):
+            self.assert_output(directory, readers)
+        for name in (view, copy, moved):
+            self.assert_readers(self.location(name), readers)
+
+    def test_copies_follow_closed_files_and_deltas_in_an_open_directory(self):
+        for kind, definition, closes in (("private", "(k int, p int)", close_files), ("team", "(k int, p int)", close_files),
+                                         ("team", "(k int) PARTITIONED BY (p int)", close_files),
+                                         ("team", "(k int, p int)", lambda table, kind: close(next(table.glob("delta_*")), kind))):
+            with self.subTest(kind=kind, definition=definition):
+                table = self.new_name()
+                self.sql(f"CREATE TABLE {table} {definition}", f"INSERT INTO {table} VALUES (1, 1)")
+                closes(self.location(table), kind)
+                self.assert_copies(table, READERS[kind])
+
+    def test_copies_of_an_external_table_follow_its_data_files_alone(self):
+        for kind in ("open", "team"):
+            table, moved, result = self.new_name(), self.new_name(), self.out / f"external{next(self.names)}"
+            self.sql(f"CREATE EXTERNAL TABLE {table} (k int)", f"INSERT INTO {table} VALUES (1)")
+            if kind != "open":
+                close_files(self.location(table), kind)
+            for name, content in (("_SUCCESS", "x"), (".part.crc", "x"), ("empty", "")):
+                (self.location(table) / name).write_text(content)
+                (self.location(table) / name).chmod(0o600)
+            self.sql(f"INSERT OVERWRITE DIRECTORY '{result}' SELECT * FROM {table}")
+            self.ctl("move", "table", table, self.location(moved))
+            self.assert_output(result, READERS[kind])
+            self.assert_readers(self.location(moved), READERS[kind])
+
+    def test_an_acl_on_the_directories_and_the_files_stays(self):
+        if "listed" in self.kinds:
+            table = self.create("k int")
+            self.insert(table, [{"k": 1}])
+            subprocess.run(["setfacl", "-R", "-m", f"g::-,o::-,u:{NAMED}:rX", self.location(table)], check=True)
+            self.assert_copies(table, {"named"})
+
+    def test_a_move_stops_at_files_of_another_group(self):
+        table, moved = self.create("k int"), self.location(self.new_name())
+        self.insert(table, [{"k": 1}])
+        close_files(self.location(table), "team")
+        os.chown(self.location(table), -1, NAMED)
+        self.location(table).chmod(0o750)
+        self.fails("give the directory and all in it the same group", "move", "table", table, moved)
+        subprocess.run(["chgrp", "-R", str(GROUP), self.location(table)], check=True)
+        self.ctl("move", "table", table, moved)
+        self.assert_readers(moved, {"member"})
+
     def test_a_view_admits_only_who_may_read_all_its_tables(self):
         tables = self.tables()
         for first, second in (("open", "team"), ("team", "shared"), ("team", "private"), ("hidden", "open")):
@@ -151,6 +213,8 @@ class UsualUmask(Site):
         close_to(self.location(table).parent, NAMED)
         for options in (("--dry-run",), ()):
             self.fails("admit different groups", "move", "table", table, above / "t", *options)
+            self.fails("admit different groups", "move", "database", database, above, *options)
+            self.fails("admit different groups", "move", "warehouse", self.location(table).parent, above, *options)
         self.assertEqual(list(above.iterdir()), [])
         close_to(above, NAMED)
         self.ctl("move", "table", table, above / "t")
@@ -165,6 +229,24 @@ class UsualUmask(Site):
             self.ctl("move", "database", database, destination)
             self.sql(f"CREATE TABLE {database}.later AS SELECT * FROM {database}.t")
             self.assert_readers(destination, READERS[kind])
+
+    def test_a_moved_warehouse_keeps_each_database_as_closed_as_before(self):
+        old, new = (self.home / "warehouse" / f"root{next(self.names)}" for _ in range(2))
+        databases = {kind: f"{kind}{next(self.names)}" for kind in ("open", "private", "team")}
+        for root in (old, new):
+            root.mkdir()
+            root.chmod(0o755)
+        for kind, name in databases.items():
+            self.sql(f"CREATE DATABASE {name}", f"CREATE TABLE {name}.t AS SELECT 1 k")
+            self.ctl("move", "database", name, old / name)
+            (old / name / "notes").write_text("A private file does not close its database.")
+            (old / name / "notes").chmod(0o600)
+            close(old / name, kind)
+        self.ctl("move", "warehouse", old, new)
+        for kind, name in databases.items():
+            self.sql(f"CREATE TABLE {name}.later AS SELECT * FROM {name}.t")
+            for table in ("t", "later"):
+                self.assert_readers(new / name / table, READERS[kind])
 
     def test_a_copy_is_closed_after_its_table_and_never_opened(self):
         table, view, copy = self.create("k int"), self.new_name(), self.new_name()
@@ -181,8 +263,12 @@ class UsualUmask(Site):
         self.addCleanup(site.doClassCleanups)
         site.setUpClass()
         tables, partitioned = self.tables(), self.with_private_partition()
-        self.ctl("replicate", *tables.values(), partitioned, "--to", site.env["SKEP_ENDPOINT"])
+        closed = self.create("k int")
+        self.insert(closed, [{"k": 1}])
+        close_files(self.location(closed), "team")
+        self.ctl("replicate", *tables.values(), partitioned, closed, "--to", site.env["SKEP_ENDPOINT"])
         replicas = site.home / "warehouse"
+        self.assert_readers(replicas / closed.replace(".", ".db/"), {"member"})
         for kind, table in tables.items():
             self.assert_readers(replicas / table.replace(".", ".db/"), READERS[kind])
         self.assert_partitions(replicas / partitioned.replace(".", ".db/"))
