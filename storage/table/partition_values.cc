@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <absl/container/flat_hash_map.h>
 #include <arrow/api.h>
 #include <fmt/format.h>
 
@@ -171,14 +172,22 @@ absl::StatusOr<std::map<std::string, std::vector<int64_t>>> RowsByPartition(
       return MakeError(ErrorReason::kInvalidRequest, "the rows lack the column `" + key.name + "`");
   }
   std::map<std::string, std::vector<int64_t>> routes;
+  std::vector<std::optional<std::string>> texts(keys.size());
+  absl::flat_hash_map<decltype(texts), std::vector<int64_t>*> known;  // a name is slow to make
   for (int64_t row = 0; row < rows.num_rows(); ++row) {
-    PartitionSpec spec;
     for (size_t i = 0; i < keys.size(); ++i) {
-      SKEP_ASSIGN_OR_RETURN(auto text, PartitionText(*values[i], row, keys[i].type));
-      if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(keys[i], *text, row));
-      spec.values.emplace_back(keys[i].name, std::move(text));
+      SKEP_ASSIGN_OR_RETURN(texts[i], PartitionText(*values[i], row, keys[i].type));
     }
-    routes[FormatPartition(spec)].push_back(row);
+    std::vector<int64_t>*& route = known[texts];
+    if (route == nullptr) {
+      PartitionSpec spec;
+      for (size_t i = 0; i < keys.size(); ++i) {
+        if (texts[i]) SKEP_RETURN_IF_ERROR(CheckPartitionText(keys[i], *texts[i], row));
+        spec.values.emplace_back(keys[i].name, texts[i]);
+      }
+      route = &routes[FormatPartition(spec)];
+    }
+    route->push_back(row);
   }
   return routes;
 }
