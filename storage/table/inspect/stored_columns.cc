@@ -172,8 +172,14 @@ absl::Status StoredColumnCheck::RefuseFile(const std::string& path,
                           : "First " + AdviceToRewrite(table_);
   } else if (IsTransactional(table_.kind) &&
              (table_.format == FileFormat::kOrc || table_.format == FileFormat::kParquet)) {
+    // Matching by name would lose the values of a column that was renamed earlier.
+    const std::vector<Column>& stored = seen_.back();
+    const std::vector<Column>& columns = table_.schema.columns;
+    const auto differ = std::ranges::mismatch(stored, columns, {}, &Column::name, &Column::name);
+    const bool rewrites = !renames && differ.in1 != stored.end() && differ.in2 != columns.end();
     advice = renames && moves ? "Rename in a statement of its own"
-                              : "First run " + StatementToMatch(table_, /*by_position=*/renames);
+                              : "First " + (rewrites ? AdviceToRewrite(table_) + ". Then " : "") +
+                                    "run " + StatementToMatch(table_, /*by_position=*/renames);
   }
   return CannotAlter(table_.name, fmt::format("in {}, {}. {}", Printable(path), problem, advice));
 }
