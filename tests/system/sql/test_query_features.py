@@ -13,6 +13,13 @@ def java_doubles(seed, count):
     return [((high >> 22 << 27) + (low >> 21)) / 2**53 for high, low in zip(states[1::2], states[2::2], strict=True)]
 
 
+class AddColumnTest(SqlTest):
+    def test_one_column_is_added(self):
+        self.assertEqual(self.sql("""
+            CREATE TABLE t (k INT); INSERT INTO t VALUES (1); ALTER TABLE t ADD COLUMN n DECIMAL(3,1) DEFAULT 2.5 COMMENT 'new';
+            INSERT INTO t (k) VALUES (2); SELECT k, n FROM t ORDER BY k"""), [[1, None], [2, "2.5"]])
+
+
 class MacroTest(SqlTest):
     def test_arguments_are_converted_and_computed_once(self):
         self.assertEqual(self.sql("""

@@ -32,15 +32,21 @@ absl::Status Rename(Context& context, const Name& name) {
       [&](const LockOptions& lock) { return context.session().RenameTable(table.name, to, lock); });
 }
 
-// CHANGE [COLUMN] old new type [constraints] [COMMENT text] [FIRST | AFTER column]
-std::vector<ColumnChange> TakeColumnChange(Parser& parser) {
-  parser.Try("COLUMN");
-  const std::string old_name = parser.TakeIdentifier("a column name");
+// name type [constraints] [COMMENT text]
+client::ColumnSpec TakeColumn(Parser& parser) {
   client::ColumnSpec column{parser.TakeIdentifier("the column's new name")};
   const Column changed{column.name, parser.Check(ddl::TakeType(parser.tokens()))};
   column.type = changed.type.ToString();
   while (ddl::AtColumnConstraint(parser.tokens())) parser.TakeConstraint(&changed);
   if (parser.Try("COMMENT")) column.comment = parser.TakeString("the comment");
+  return column;
+}
+
+// CHANGE [COLUMN] old column [FIRST | AFTER name]
+std::vector<ColumnChange> TakeColumnChange(Parser& parser) {
+  parser.Try("COLUMN");
+  const std::string old_name = parser.TakeIdentifier("a column name");
+  const client::ColumnSpec column = TakeColumn(parser);
   std::vector<ColumnChange> changes;
   if (old_name != column.name)
     changes.push_back({ColumnChange::Kind::kRename, {old_name}, column.name});
@@ -84,6 +90,8 @@ absl::Status AlterColumns(Context& context, const Name& name) {
     for (const client::ColumnSpec& column : client::ColumnSpecsOf(parser.TakeColumnList())) {
       changes.push_back({ColumnChange::Kind::kAdd, column});
     }
+  } else if (parser.Try("ADD COLUMN")) {
+    changes.push_back({ColumnChange::Kind::kAdd, TakeColumn(parser)});
   } else if (parser.Try("DROP COLUMN")) {
     changes.push_back({ColumnChange::Kind::kDrop, {parser.TakeIdentifier("a column name")}});
   } else if (parser.Try("CHANGE")) {
