@@ -16,7 +16,7 @@
 
 namespace skep::cli {
 
-enum class Output { kTable, kWide, kJson, kJsonl, kCsv, kTsv, kHive, kName };
+enum class Output { kTable, kWide, kJson, kJsonl, kCsv, kTsv, kHive, kName, kParquet };
 
 struct GlobalOptions {
   std::string endpoint;

@@ -98,6 +98,10 @@ int RunTool(const std::vector<std::string>& arguments, Context& context) {
     return answer->exit_code;
   }
   Invocation& invocation = std::get<Invocation>(parsed);
+  if (invocation.global.output == Output::kParquet && context.out_is_terminal) {
+    context.err << "skepctl: -o parquet is not for a terminal; add > FILE.parquet\n";
+    return kUsage;
+  }
   absl::StatusOr<std::unique_ptr<LocalWarehouse>> local;
   std::string created;
   if (Run run(context, invocation); IsLocalWarehouse(run.endpoint())) {

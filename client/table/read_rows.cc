@@ -26,6 +26,11 @@ absl::Status PassRows(SnapshotScan& scan, const RowSink& sink, int64_t* left) {
     SKEP_ASSIGN_OR_RETURN(const std::optional<SnapshotBatch> next, scan.Next());
     if (!next) break;
     const table::ScanBatch& batch = *next->batch;
+    if (sink.batch) {
+      SKEP_RETURN_IF_ERROR(sink.batch(*batch.rows->Slice(0, *left)));
+      *left -= batch.rows->num_rows();
+      continue;
+    }
     row.partition = next->partition;
     for (int64_t i = 0; i < batch.rows->num_rows() && *left > 0; ++i, --*left) {
       if (!batch.row_id.empty()) {
@@ -60,7 +65,8 @@ absl::Status ReadRows(std::shared_ptr<TransactionCore> core,
                                             .where = options.where,
                                             .warn = options.warn,
                                             .as_of = options.as_of}));
-  SKEP_RETURN_IF_ERROR(sink.header(NamesOfColumns(scan->columns())));
+  SKEP_RETURN_IF_ERROR(sink.start ? sink.start(scan->columns())
+                                  : sink.header(NamesOfColumns(scan->columns())));
   int64_t left = options.limit.value_or(INT64_MAX);
   return PassRows(*scan, sink, &left);
 }

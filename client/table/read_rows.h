@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <absl/status/status.h>
+#include <arrow/type_fwd.h>
 
 #include "client/session/transaction_core.h"
 #include "skep/rows.h"
@@ -49,6 +50,9 @@ struct RowSink {
   std::function<absl::Status(const std::vector<std::string>&)> header;
   // An error ends the read and is its result.
   std::function<absl::Status(const TextRow&)> row;
+  // If these are set, ReadRows calls them instead, with the types of storage/format/vocabulary.h.
+  std::function<absl::Status(const std::vector<Column>&)> start = nullptr;
+  std::function<absl::Status(const arrow::RecordBatch&)> batch = nullptr;
 };
 
 // `fs` and `core` are used during the call only. Errors: those of TableReader, and the sink's.

@@ -57,7 +57,8 @@ constexpr std::pair<const char*, Output> kOutputs[] = {{"table", Output::kTable}
                                                        {"csv", Output::kCsv},
                                                        {"tsv", Output::kTsv},
                                                        {"hive", Output::kHive},
-                                                       {"name", Output::kName}};
+                                                       {"name", Output::kName},
+                                                       {"parquet", Output::kParquet}};
 
 // Commands are listed by their first line; the examples below it belong to their own help.
 class FirstLines : public CLI::Formatter {
@@ -136,7 +137,8 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
                    &Credentials::token_file,
                    "file that holds a token (or SKEP_TOKEN_FILE)")})
     app.add_option(flag, global.credentials.*path, help)->type_name("FILE");
-  app.add_option("-o,--output", raw.output, "table, wide, json, jsonl, csv, tsv, hive or name")
+  app.add_option(
+         "-o,--output", raw.output, "table, wide, json, jsonl, csv, tsv, hive, name or parquet")
       ->type_name("FORM")
       ->check(CheckOutput);
   app.add_flag("--json", raw.json, "same as -o json: the server's reply, all pages joined");
@@ -375,6 +377,9 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())
     return CommandLineAnswer{kUsage, "skepctl: " + misfit + "\n"};
   const Command& command = invocation.command;
+  if (invocation.global.output == Output::kParquet &&
+      (!IsOneOf<Sql, Read>(command) || invocation.global.watch))
+    return CommandLineAnswer{kUsage, "skepctl: -o parquet is for sql and read, without --watch.\n"};
   const auto* locks = std::get_if<ShowLocks>(&command);
   if (locks != nullptr && locks->extended &&
       invocation.global.OutputOr(Output::kTable) == Output::kTable)

@@ -85,6 +85,7 @@ absl::Status PrintReply(Run& run, const Json& reply, const std::string& text) {
     case Output::kHive:
       return NoSuchOutput("hive", run, "table, json, jsonl");
     case Output::kName:
+    case Output::kParquet:  // refused with the command line
       break;
   }
   return NoSuchOutput("name", run, "table, json, jsonl");

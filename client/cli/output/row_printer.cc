@@ -13,6 +13,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/parquet/parquet_format.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
@@ -37,6 +38,24 @@ std::string QuotedDecimal(const arrow::Array& array, int64_t row, int32_t scale)
   return '"' + sql::DecimalText(sql::FromDecimal128(value), scale) + '"';
 }
 
+class StreamAsFile final : public fs::WritableFile {
+ public:
+  explicit StreamAsFile(std::ostream& out) : out_(out) {}
+
+  absl::Status Append(std::string_view bytes) override {
+    size_ += std::ssize(bytes);
+    return out_ << bytes ? absl::OkStatus() : absl::CancelledError("the output is closed");
+  }
+  int64_t size() const override { return size_; }
+  absl::Status Sync() override { return absl::OkStatus(); }
+  void KeepUnclosed() override {}
+  absl::Status Close() override { return absl::OkStatus(); }
+
+ private:
+  std::ostream& out_;
+  int64_t size_ = 0;
+};
+
 }  // namespace
 
 RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
@@ -50,16 +69,26 @@ RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
 }
 
 client::RowSink RowPrinter::Sink() {
+  if (output_ == Output::kParquet) {
+    return {.start = [this](const std::vector<Column>& columns) { return Start(columns); },
+            .batch = [this](const arrow::RecordBatch& batch) { return Print(batch, {}); }};
+  }
   return {[this](const std::vector<std::string>& columns) { return Header(columns); },
           [this](const client::TextRow& row) { return PrintRow(row); }};
 }
 
 absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
-  return Header(NamesOfColumns(columns));
+  SKEP_RETURN_IF_ERROR(Header(NamesOfColumns(columns)));
+  if (output_ != Output::kParquet) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(
+      parquet_,
+      format::CreateParquetExport(std::make_unique<StreamAsFile>(out_), "the output", columns));
+  return absl::OkStatus();
 }
 
 absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
                                const std::vector<Column>& columns) {
+  if (parquet_ != nullptr) return parquet_->Append(batch.Slice(0));
   const auto& arrays = batch.columns();
   client::TextRow text{.values = std::vector<std::string>(columns.size()), .columns = columns};
   for (int64_t row = 0; row < batch.num_rows(); ++row) {
@@ -140,6 +169,7 @@ absl::Status RowPrinter::PrintRow(const client::TextRow& row) {
 }
 
 absl::Status RowPrinter::End() {
+  if (parquet_ != nullptr) return parquet_->Close();
   if (output_ == Output::kJson) out_ << (rows_ > 0 ? "\n]\n" : "]\n");
   if (output_ != Output::kJson && output_ != Output::kJsonl) SKEP_RETURN_IF_ERROR(Flush());
   if (output_ == Output::kTable || output_ == Output::kWide) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "client/cli/context.h"
 #include "client/cli/output/listing.h"
 #include "client/table/read_rows.h"
+#include "storage/format/data_format.h"
 #include "storage/model/hive_type.h"
 
 namespace skep::cli {
@@ -38,6 +40,7 @@ class RowPrinter {
   std::vector<std::string> columns_;
   Listing listing_;
   int64_t rows_ = 0;
+  std::unique_ptr<format::RowWriter> parquet_;
 };
 
 }  // namespace skep::cli

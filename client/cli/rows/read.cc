@@ -77,6 +77,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   }
   if (run.global().limit > 0) rows.limit = run.global().limit;
   SKEP_ASSIGN_OR_RETURN(const Output output, RowOutputOf(run));
+  if (output == Output::kParquet && (options.row_ids || options.split_bytes > 0))
+    return UsageError("-o parquet writes only rows; leave out --row-ids and --splits");
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));

@@ -87,7 +87,7 @@ class SqlShell {
                                                  io.working_directory,
                                                  {run_.global().timeout.value_or(kDefaultLockWait)},
                                                  warn,
-                                                 /*prints_results=*/true}));
+                                                 /*prints_results=*/!is_parquet()}));
     for (const std::string& variable : options_.variables) {
       const size_t equals = variable.find('=');
       connection_->settings().variables["hivevar:" + variable.substr(0, equals)] =
@@ -154,6 +154,8 @@ class SqlShell {
   }
 
  private:
+  bool is_parquet() const { return run_.global().output == Output::kParquet; }
+
   std::string Prompt(bool continued) const {
     const std::string name =
         connection_->settings().database + (connection_->in_transaction() ? "*" : "");
@@ -238,7 +240,10 @@ class SqlShell {
     const auto begin = [&](const sql::ResultHeader& header) {
       watcher_->HideProgress();
       result = header;
-      return header.activity ? absl::OkStatus() : printer.Start(header.columns);
+      if (is_parquet()) result->activity.reset();
+      if (is_parquet() && std::exchange(has_result_, true))
+        return UsageError("a Parquet file holds one result; run this statement separately");
+      return result->activity ? absl::OkStatus() : printer.Start(header.columns);
     };
     const auto print = [&](const arrow::RecordBatch& batch) {
       return result->activity ? absl::OkStatus() : printer.Print(batch, result->columns);
@@ -268,6 +273,7 @@ class SqlShell {
   std::optional<StatementWatcher> watcher_;
   int exit_code_ = kDone;          // of the first failure
   std::set<std::string> sourced_;  // the files that SOURCE is running
+  bool has_result_ = false;
   bool at_prompt_ = false;
   bool stopped_ = false;
   bool quit_ = false;
@@ -280,7 +286,9 @@ absl::StatusOr<int> RunCommand(Run& run, const Sql& options) {
   if (global.limit > 0 || !global.columns.empty())
     return UsageError("instead of --limit and --columns, use LIMIT and the SELECT list");
   if (global.output == Output::kName)
-    return UsageError("rows are printed as table, json, jsonl, csv, tsv or hive");
+    return UsageError("rows are printed as table, json, jsonl, csv, tsv, hive or parquet");
+  if (global.output == Output::kParquet && options.echo)
+    return UsageError("--echo would write into the Parquet file; leave it out");
   // A misspelled file stops the run before its first statement.
   std::vector<std::ifstream> files(options.files.size());
   for (size_t i = 0; i < files.size(); ++i) {

@@ -8,6 +8,7 @@
 #include "storage/format/column_builder.h"
 #include "storage/format/parquet/parquet_checksums.h"
 #include "storage/format/parquet/parquet_files.h"
+#include "storage/format/parquet/parquet_format.h"
 #include "storage/format/stored_time.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
@@ -17,10 +18,12 @@ namespace {
 
 class ParquetWriter final : public RowWriter {
  public:
-  ParquetWriter(std::string path, std::unique_ptr<fs::WritableFile> file, orc::MemoryBudget& budget)
+  ParquetWriter(std::string path, std::unique_ptr<fs::WritableFile> file, orc::MemoryBudget* budget)
       : path_(std::move(path)),
         file_(std::make_shared<ParquetOutputFile>(std::move(file))),
-        share_(&budget, [this] { return WriteRowGroup(); }) {}
+        share_(budget, [this] { return WriteRowGroup(); }) {}
+  // The library writes a footer when it is destroyed, which would make a part look like the whole.
+  ~ParquetWriter() override { file_->ExpectFooter(); }
 
   absl::Status Open(const std::vector<Column>& columns, const ParquetOptions& options) {
     int96_timestamps_ = options.int96_timestamps;
@@ -95,11 +98,22 @@ absl::StatusOr<std::unique_ptr<RowWriter>> CreateParquetWriter(fs::FileSystem& f
                                                                const std::vector<Column>& columns,
                                                                const ParquetOptions& options,
                                                                orc::MemoryBudget& budget) {
-  SKEP_RETURN_IF_ERROR(
-      RefuseColumnKinds(columns, {TypeKind::kUnion, TypeKind::kTimestampLocalTz}, "Parquet"));
+  SKEP_RETURN_IF_ERROR(RefuseColumnKinds(columns, {TypeKind::kUnion}, "Parquet"));
+  if (options.int96_timestamps)  // which cannot say that they are instants
+    SKEP_RETURN_IF_ERROR(RefuseColumnKinds(columns, {TypeKind::kTimestampLocalTz}, "Parquet"));
   SKEP_ASSIGN_OR_RETURN(auto file, fs.Create(path));
-  auto writer = std::make_unique<ParquetWriter>(path, std::move(file), budget);
+  auto writer = std::make_unique<ParquetWriter>(path, std::move(file), &budget);
   SKEP_RETURN_IF_ERROR(CatchParquet(path, [&] { return writer->Open(columns, options); }));
+  return writer;
+}
+
+absl::StatusOr<std::unique_ptr<RowWriter>> CreateParquetExport(
+    std::unique_ptr<fs::WritableFile> file,
+    const std::string& name,
+    const std::vector<Column>& columns) {
+  auto writer = std::make_unique<ParquetWriter>(name, std::move(file), nullptr);
+  SKEP_RETURN_IF_ERROR(
+      CatchParquet(name, [&] { return writer->Open(columns, {.int96_timestamps = false}); }));
   return writer;
 }
 

@@ -20,6 +20,8 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/parquet/parquet_format.h"
+#include "storage/format/value_text.h"
 #include "storage/fs/location.h"
 
 namespace skep::sql {
@@ -45,6 +47,9 @@ absl::StatusOr<client::TableInfo> DirectoryAsTable(const Context& context,
                                                    const Plan& plan) {
   ddl::CreateTable directory = *insert.directory;
   directory.external = true;
+  if (directory.format == FileFormat::kParquet &&
+      !format::RefuseColumnKinds(plan.columns, {TypeKind::kTimestampLocalTz}, "").ok())
+    directory.properties.emplace(format::kParquetTimestampProperty, "int64");
   const auto location = fs::NormalizeLocation(
       fs::AbsoluteLocation(context.environment.working_directory, directory.location));
   SKEP_RETURN_IF_ERROR(context.At(insert.table.offset, location.status()));
