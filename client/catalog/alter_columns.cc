@@ -37,7 +37,17 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
   BeginOptions begin{.lock_options = lock};
   if (!dry_run) begin.locks = {{name.database, name.table, "", LockMode::kExclusive}};
   SKEP_ASSIGN_OR_RETURN(const auto txn, Begin(begin));
-  SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn->core()->GetTable(name));
+  SKEP_ASSIGN_OR_RETURN(auto columns, AlterColumnsAtCommit(*txn, name, changes, dry_run));
+  SKEP_RETURN_IF_ERROR(txn->Commit());
+  return columns;
+}
+
+absl::StatusOr<std::vector<ColumnSpec>> AlterColumnsAtCommit(
+    Transaction& txn,
+    const TableName& name,
+    const std::vector<ColumnChange>& changes,
+    bool dry_run) {
+  SKEP_ASSIGN_OR_RETURN(const TableInfo table, txn.core()->GetTable(name));
   SKEP_ASSIGN_OR_RETURN(const ChangedColumns changed, ApplyColumnChanges(table, changes));
   SKEP_RETURN_IF_ERROR(RefuseToChangeHiveView(table));
   // The server refuses this too, but a dry run does not reach it.
@@ -48,13 +58,12 @@ absl::StatusOr<std::vector<ColumnSpec>> Session::AlterColumns(
                                   "view; drop it and create it with another query");
   }
   SKEP_RETURN_IF_ERROR(table::CheckConstrainedColumns(table, changed));
-  SKEP_ASSIGN_OR_RETURN(const Properties properties, CheckStoredColumns(*txn, table, changed));
+  SKEP_ASSIGN_OR_RETURN(const Properties properties, CheckStoredColumns(txn, table, changed));
   if (!dry_run) {
-    txn->AlterAtCommit({.table = name, .columns = changed.columns});
+    txn.AlterAtCommit({.table = name, .columns = changed.columns});
     for (const auto& [key, value] : properties)
-      SKEP_RETURN_IF_ERROR(txn->SetCommitProperty(name, key, value));
+      SKEP_RETURN_IF_ERROR(txn.SetCommitProperty(name, key, value));
   }
-  SKEP_RETURN_IF_ERROR(txn->Commit());
   return ColumnSpecsOf(changed.columns);
 }
 

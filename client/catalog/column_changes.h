@@ -6,6 +6,7 @@
 
 #include "client/session/table_info.h"
 #include "skep/table.h"
+#include "skep/transaction.h"
 #include "storage/table/catalog/column_rules.h"
 
 namespace skep::client {
@@ -16,5 +17,13 @@ using table::ChangedColumns;
 // table::CheckColumnTypes.
 absl::StatusOr<ChangedColumns> ApplyColumnChanges(const TableInfo& table,
                                                   const std::vector<ColumnChange>& changes);
+
+// Session::AlterColumns as part of `txn`, which must hold the table's EXCLUSIVE lock. Its later
+// statements have the new columns.
+absl::StatusOr<std::vector<ColumnSpec>> AlterColumnsAtCommit(
+    Transaction& txn,
+    const TableName& name,
+    const std::vector<ColumnChange>& changes,
+    bool dry_run = false);
 
 }  // namespace skep::client

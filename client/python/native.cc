@@ -21,9 +21,11 @@
 #include <nanobind/stl/tuple.h>
 #include <nanobind/stl/vector.h>
 
+#include "client/catalog/column_changes.h"
 #include "client/python/capsules.h"
 #include "client/python/handle.h"
 #include "client/python/sql.h"
+#include "client/session/definitions.h"
 #include "client/session/pending_compaction.h"
 #include "client/table/row_locks.h"
 #include "skep/errors.h"
@@ -177,6 +179,11 @@ Writer OpenWriter(const Transaction& txn, const std::string& table, client::Writ
   return Writer(Check(client::TableWriter::Open(*txn.Get(), NameOf(table), kind)));
 }
 
+void TruncateAll(const Writer& writer, const Transaction& txn, const std::string& table) {
+  for (const std::string& partition : Check(txn->core()->ListPartitions(NameOf(table))))
+    Check(writer->Truncate(partition));
+}
+
 template <class WriterOrStream>
 void Insert(const WriterOrStream& writer, nb::handle batch) {
   const auto rows = ImportBatch(batch);
@@ -280,8 +287,17 @@ void CreateTable(const Session& session, const std::string& table, const nb::kwa
       .properties = nb::cast<std::map<std::string, std::string>>(options["properties"]),
       .bucket_columns = nb::cast<Strings>(options["bucket_columns"]),
       .bucket_count = nb::cast<int32_t>(options["bucket_count"])};
+  const TxnId txn(nb::cast<int64_t>(options["txn_id"]));
   const nb::gil_scoped_release unlocked;
-  Check(session->CreateTable(spec));
+  Check(txn.is_none() ? session->CreateTable(spec).status()
+                      : client::CreateTableAtCommit(*session.Get(), spec, txn));
+}
+
+void AddColumns(const Transaction& txn, const std::string& table, const Columns& columns) {
+  const auto changes = Transformed(SpecsOf(columns), [](const client::ColumnSpec& column) {
+    return client::ColumnChange{.column = column};
+  });
+  Check(client::AlterColumnsAtCommit(*txn.Get(), NameOf(table), changes));
 }
 
 void DropTable(const Session& session, const std::string& table, bool purge, int64_t wait_ms) {
@@ -337,6 +353,7 @@ void DefineEnums(nb::module_& module) {
       .value("DELETE", client::MergeOptions::Matched::kDelete)
       .value("IGNORE", client::MergeOptions::Matched::kIgnore);
   nb::enum_<client::LockMode>(module, "LockMode")
+      .value("SHARED_WRITE", client::LockMode::kSharedWrite)
       .value("EXCL_WRITE", client::LockMode::kExclWrite)
       .value("EXCLUSIVE", client::LockMode::kExclusive);
   nb::enum_<client::CompactionKind>(module, "CompactionKind")
@@ -385,6 +402,7 @@ void DefineWriter(nb::module_& module) {
   nb::class_<Writer>(module, "Writer")
       .def("insert", Insert<Writer>)
       .def("delete", Delete)
+      .def("truncate_all", TruncateAll, Unlocked())
       .def(
           "finish", [](const Writer& writer) { Check(writer->Finish()); }, Unlocked())
       .def("close", &Writer::Close, Unlocked());
@@ -418,6 +436,7 @@ void DefineTransaction(nb::module_& module) {
       .def("read", OpenReader, nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("splits", PlanSplits)
       .def("write", OpenWriter, Unlocked())
+      .def("add_columns", AddColumns, Unlocked())
       .def("merge", Merge);
 }
 

@@ -242,6 +242,8 @@ void RemoteTransaction::AlterAtCommit(const TableAlteration& alteration) {
   wire::ToProto(alteration.table, to.mutable_table());
   if (alteration.new_name) wire::ToProto(*alteration.new_name, to.mutable_new_name());
   wire::ToProto(alteration.columns, to.mutable_columns());
+  if (!alteration.columns.empty() && tables_.contains(alteration.table))
+    tables_[alteration.table].schema.columns = alteration.columns;  // for its later writes
   for (const std::string& name : alteration.dropped_partitions) to.add_dropped_partitions(name);
   to.set_purge(alteration.purge);
   to.set_trash(alteration.trash);

@@ -54,7 +54,9 @@ absl::StatusOr<Predicate> LeafOf(const Condition& condition) {
                  .column = AsciiLower(condition.column),
                  .literals = condition.values,
                  .children = {}};
-  const auto form = FormOf(condition.comparison);
+  // Unequal to each of several values is NOT IN.
+  const bool is_not_in = condition.comparison == Comparison::kNotEqual && leaf.literals.size() > 1;
+  const auto form = is_not_in ? std::nullopt : FormOf(condition.comparison);
   if (form ? condition.values.size() != form->values : condition.values.empty()) {
     return MakeError(
         ErrorReason::kInvalidRequest,
@@ -64,7 +66,7 @@ absl::StatusOr<Predicate> LeafOf(const Condition& condition) {
         {{"field", "where"}, {"column", condition.column}});
   }
   if (form) leaf.op = form->op;
-  if (condition.comparison != Comparison::kIsNotNull) return leaf;
+  if (condition.comparison != Comparison::kIsNotNull && !is_not_in) return leaf;
   return Predicate{
       .op = PredicateOp::kNot, .column = "", .literals = {}, .children = {std::move(leaf)}};
 }

@@ -14,7 +14,7 @@ from skep._native import Comparison
 Condition: TypeAlias = tuple[str, str, Any] | tuple[str, str]
 """For example ("id", ">", 3), ("id", "in", [1, 2]), ("id", "between", (1, 9)) or ("id", "is null").
 
-The operators are `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `between`, `is null` and `is not null`.
+The operators are `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `not in`, `between`, `is null` and `is not null`.
 """
 
 _OPERATORS = {
@@ -26,6 +26,7 @@ _OPERATORS = {
     ">": Comparison.GREATER,
     ">=": Comparison.GREATER_OR_EQUAL,
     "in": Comparison.IN,
+    "not in": Comparison.NOT_EQUAL,
     "between": Comparison.BETWEEN,
     "is null": Comparison.IS_NULL,
     "is not null": Comparison.IS_NOT_NULL,
@@ -40,10 +41,12 @@ def translate(where: Sequence[Condition], types: Mapping[str, str]) -> list[tupl
             raise invalid(f'where takes a list of conditions like ("id", ">", 3), not {where!r}', field="where")
         column, operator, *values = condition
         comparison = choose("the operator", operator.lower(), _OPERATORS)
-        if values and comparison in (Comparison.IN, Comparison.BETWEEN):
+        if values and operator.lower() in ("in", "not in", "between"):
             if isinstance(values[0], str | bytes) or not isinstance(values[0], Iterable):
                 raise invalid(f"'{operator}' on {column} takes a list of values", field="where", column=column)
             values = list(values[0])
+            if not values and comparison == Comparison.NOT_EQUAL:  # matches everything
+                continue
             if not values and comparison == Comparison.IN:  # matches nothing
                 result += [(column, Comparison.IS_NULL, []), (column, Comparison.IS_NOT_NULL, [])]
                 continue

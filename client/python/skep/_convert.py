@@ -4,6 +4,7 @@ The writer itself checks the ranges of integers, decimals and timestamps. It tak
 though, and cuts long strings as Hive does.
 """
 
+import datetime
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Protocol, TypeAlias
@@ -28,18 +29,19 @@ class ArrowArray(Protocol):
 
 
 Data: TypeAlias = ArrowStream | ArrowArray
-"""Rows to write: a pyarrow table, batch or reader, a pandas or Polars DataFrame, or any other Arrow producer."""
+"""Rows to write: a pyarrow table, batch or reader, a frame of pandas, Polars or DuckDB, or any other Arrow producer."""
 
 
-def open_data(data: Data) -> pa.RecordBatchReader:
+def open_data(data: Data, *, keep_labels: bool = False) -> pa.RecordBatchReader:
     # These two pass their exceptions on unchanged, whereas a C stream keeps only the message.
     if isinstance(data, pa.RecordBatchReader):
         return data
     if isinstance(data, Rows):
         return data.to_reader()
-    frame = getattr(sys.modules.get("pandas"), "DataFrame", None)  # another thread may still be importing it
-    if frame is not None and isinstance(data, frame):
-        return _from_pandas(data).to_reader()
+    if _is_a(data, "pandas", "DataFrame"):
+        return _from_pandas(data, keep_labels).to_reader()
+    if _is_a(data, "polars", "LazyFrame"):
+        data = data.collect()  # type: ignore[union-attr]
     if hasattr(data, "__arrow_c_stream__"):
         return pa.RecordBatchReader.from_stream(data)
     if hasattr(data, "__arrow_c_array__"):
@@ -47,10 +49,28 @@ def open_data(data: Data) -> pa.RecordBatchReader:
     raise TypeError(f"expected a DataFrame or Arrow data, such as pyarrow.table(...), not {type(data).__name__}")
 
 
-def _from_pandas(frame: Any) -> pa.Table:
-    """Named index levels become columns. Unnamed ones are row numbers and are dropped."""
+def schema_of(source: Any) -> pa.Schema:
+    """Returns the schema of a frame, or what Arrow makes of another library's schema."""
+    is_frame = hasattr(source, "__arrow_c_stream__") or _is_a(source, "polars", "LazyFrame")
+    if _is_a(source, "polars", "Schema"):
+        return pa.table(source.to_frame()).schema
+    return open_data(source).schema if is_frame else pa.schema(source)
+
+
+def _is_a(value: object, module: str, name: str) -> bool:
+    return isinstance(value, getattr(sys.modules.get(module), name, ()))  # another thread may still be importing it
+
+
+def _from_pandas(frame: Any, keep_labels: bool) -> pa.Table:
+    """Named index levels become columns. The others are dropped, or with `keep_labels` refused unless that loses nothing."""
     import pandas
 
+    if frame.columns.has_duplicates:
+        raise invalid(f"several columns are named {frame.columns[frame.columns.duplicated()][0]}; rename them")
+    for level, name in enumerate(frame.index.names if keep_labels and len(frame) > 0 else ()):
+        labels = frame.index.get_level_values(level)
+        if labels.dtype.kind not in "iu" if name is None else name in frame and not labels.equals(pandas.Index(frame[name])):
+            raise invalid("the index has labels, but no name of its own; use rename_axis(NAME) or reset_index(drop=True)")
     levels = [name for name in frame.index.names if name is not None and name not in frame.columns]
     frame = frame.reset_index(levels) if levels else frame.copy(deep=False)
     for name, values in frame.items():
@@ -58,12 +78,22 @@ def _from_pandas(frame: Any) -> pa.Table:
             frame[name] = values.infer_objects()
     try:
         table = pa.Table.from_pandas(frame, preserve_index=False)
-    except (pa.ArrowInvalid, pa.ArrowTypeError) as error:
+    except (pa.ArrowInvalid, pa.ArrowTypeError, OverflowError) as error:
         raise invalid("; ".join(map(str, error.args))) from error
     for index, (field, (_, values)) in enumerate(zip(table.schema, frame.items())):
+        if values.dtype == object and pa.types.is_temporal(field.type):
+            _check_alike(field, [value for value in values.dropna() if isinstance(value, datetime.datetime)])
         if values.dtype == object and (exact := _exact_type(field.type, values)) != field.type:
             table = table.set_column(index, field.name, _exact_array(values, exact, f"column {field.name}"))
     return table
+
+
+def _check_alike(field: pa.Field, times: list[datetime.datetime]) -> None:
+    """pyarrow takes the type of a column's first value, and cuts or shifts the others to fit it."""
+    if pa.types.is_date(field.type) and any(time.timetz() != datetime.time() for time in times):
+        raise invalid(f"column {field.name} mixes dates and times; convert it with pandas.to_datetime", column=field.name)
+    if len({time.tzinfo is None for time in times}) > 1:
+        raise invalid(f"column {field.name} mixes times with and without a zone; give each one", column=field.name)
 
 
 def to_array(value: object) -> pa.Array:
@@ -104,7 +134,12 @@ class Converter:
 
     def __init__(self, table: str, columns: Mapping[str, str]) -> None:
         self._table = table
-        self._types = {name: _hive_types.parse(text) for name, text in columns.items()}
+        self._types = {name.lower(): _hive_types.parse(text) for name, text in columns.items()}
+        self._names = {name.lower(): name for name in columns}
+
+    def name(self, given: str) -> str:
+        """Returns the table's spelling of a column, because the writer ignores only the case of ASCII."""
+        return self._names.get(given.lower(), given)
 
     def batches(self, reader: pa.RecordBatchReader) -> Iterator[pa.RecordBatch]:
         for batch in reader:
@@ -113,7 +148,7 @@ class Converter:
 
     def batch(self, batch: pa.RecordBatch) -> pa.RecordBatch:
         names = batch.schema.names
-        return pa.record_batch([self.column(name, values) for name, values in zip(names, batch.columns)], names)
+        return pa.record_batch([self.column(name, values) for name, values in zip(names, batch.columns)], list(map(self.name, names)))
 
     def column(self, name: str, values: pa.Array) -> pa.Array:
         if name.lower() not in self._types:
@@ -129,6 +164,8 @@ def _convert(array: pa.Array, to: HiveType) -> pa.Array:
     """Raises ValueError if a value would change. Types that do not fit at all are left for the writer to refuse."""
     if array.null_count == len(array) and len(array) > 0:
         return pa.nulls(len(array))  # pandas has to guess the type of such a column
+    if getattr(array.type, "extension_name", "").startswith("pandas."):  # the writer would see a period's number
+        raise ValueError(f"Hive has no type for {array.type.extension_name}; cast it")
     if pa.types.is_dictionary(array.type):
         return _convert(_without_views(array.dictionary).take(array.indices), to)
     if pa.types.is_struct(array.type) and to.kind == "struct":
@@ -183,6 +220,8 @@ def _convert_scalars(array: pa.Array, to: HiveType) -> pa.Array:
     match to.kind:
         case "tinyint" | "smallint" | "int" | "bigint" if is_float:  # pandas' integers with missing values
             return array.cast(pa.int64())
+        case "tinyint" | "smallint" | "int" | "bigint" if pa.types.is_decimal(source):  # DuckDB's sum of integers
+            return array.cast(pa.int64())
         case "double" if is_integer:
             return array.cast(pa.float64())
         case "float" if is_integer:
@@ -200,6 +239,8 @@ def _convert_scalars(array: pa.Array, to: HiveType) -> pa.Array:
             return days
         case "date" if pa.types.is_date64(source):
             return array.cast(pa.date32())
+        case "string" if pa.types.is_large_string(source) and array.nbytes < 2**31:  # the writer would copy them one by one
+            return pa.concat_arrays([array]).cast(pa.string())  # a slice may begin beyond 2 GiB
         case "char" | "varchar" if pa.types.is_string(source) or pa.types.is_large_string(source):
             text = pc.utf8_rtrim(array, " ") if to.kind == "char" else array
             limit = to.sizes[0]

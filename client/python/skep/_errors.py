@@ -1,9 +1,14 @@
 """The exceptions. docs/errors.md lists the reasons and their metadata."""
 
+import re
+import weakref
 from collections.abc import Mapping
 from typing import TypeVar
 
 T = TypeVar("T")
+
+# For each session, the option by which skepctl reaches its server.
+skepctl_options: weakref.WeakKeyDictionary[object, str] = weakref.WeakKeyDictionary()
 
 
 class Error(Exception):
@@ -68,6 +73,9 @@ _BY_STATUS_CODE = {
 
 def from_status(message: str, code: str, reason: str, metadata: dict[str, str], rerun: bool, retry: bool) -> Error:
     """Makes the exception for a C++ status. The native module calls this."""
+    options = set(skepctl_options.copy().values()) or {""}
+    option = options.pop() if len(options) == 1 else "-e ENDPOINT "
+    message = re.sub(r"`skepctl (?![^`]*(?<![^ ])(-e|--endpoint) )", lambda start: start[0] + option, message)
     if reason == "OUTCOME_UNKNOWN":
         return OutcomeUnknownError(message, reason, metadata)
     kind = ConflictError if rerun else TemporaryError if retry else _BY_STATUS_CODE.get(code, Error)

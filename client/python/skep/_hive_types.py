@@ -2,6 +2,7 @@
 
 import re
 from collections import deque
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 import pyarrow as pa
@@ -61,6 +62,10 @@ def is_list(arrow: pa.DataType) -> bool:
     return isinstance(arrow, kinds)
 
 
+def columns_of(fields: Iterable[pa.Field]) -> list[tuple[str, str]]:
+    return [(field.name.lower(), name_of(field.type, field.name)) for field in fields]
+
+
 def name_of(arrow: pa.DataType, column: str) -> str:
     """Returns the Hive type that holds values of an Arrow type."""
     if pa.types.is_dictionary(arrow):
@@ -80,4 +85,6 @@ def name_of(arrow: pa.DataType, column: str) -> str:
     for name, scalars in _ARROW_SCALARS.items():
         if arrow in scalars:
             return name
+    if pa.types.is_null(arrow):
+        raise invalid(f"column {column} has no value that shows its type; cast it, or create the table first", column=column)
     raise invalid(f"Hive has no type for column {column}, which is {arrow}; cast it", column=column)

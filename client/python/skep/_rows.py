@@ -1,20 +1,30 @@
 """The result of a read."""
 
+import atexit
+import os
+import threading
+import time
 import warnings
+import weakref
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import pyarrow as pa
 
 from skep import _native
+from skep._conditions import Condition
 from skep._errors import Error, UnreadFileWarning, choose
 from skep._preview import Preview
 
 if TYPE_CHECKING:
     import pandas
     import polars
+    from pyarrow import dataset
 
 TimeUnit: TypeAlias = Literal["us", "ns"]
+
+_scans: weakref.WeakSet[Any] = weakref.WeakSet()  # of `_batches`
+_exiting = threading.Event()
 
 ROW_ID = "row__id"
 """The column that `row_ids=True` adds."""
@@ -29,6 +39,8 @@ class Rows:
     Attributes:
         schema: The columns, as a `pyarrow.Schema`.
     """
+
+    _read_part: Callable[[list[str], list[Condition]], "Rows"] | None = None
 
     def __init__(self, open_reader: Callable[[], _native.Reader]) -> None:
         self._open_reader = open_reader
@@ -49,7 +61,8 @@ class Rows:
             return None
 
     def __iter__(self) -> Iterator[pa.RecordBatch]:
-        return _batches(self._open_reader())
+        _scans.add(scan := _batches(self._open_reader()))
+        return scan
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         return self.to_reader().__arrow_c_stream__(requested_schema)
@@ -77,6 +90,28 @@ class Rows:
 
         return polars.DataFrame(self.to_arrow())
 
+    def to_lazy_frame(self) -> "polars.LazyFrame":
+        """Returns a Polars LazyFrame, which reads only the columns and, for simple filters, the rows that a query needs."""
+        from skep._lazy import lazy_frame
+
+        return lazy_frame(self)
+
+    def to_dataset(self) -> "dataset.Dataset":
+        """Returns a dataset that DuckDB scans in the same way. It has no fragments to read, so use `scanner` or `to_table`."""
+        from skep._lazy import Dataset
+
+        return Dataset(self)
+
+    def to_parquet(self, path: str | os.PathLike[str], **options: Any) -> None:
+        """Collects all rows and writes them to a Parquet file. `options` go to `pyarrow.parquet.write_table`."""
+        import pyarrow.parquet
+
+        pyarrow.parquet.write_table(self.to_arrow(), path, **options)
+
+    def _narrow(self, columns: list[str], where: list[Condition]) -> "Rows":
+        """Returns at least these columns, of at least the rows that meet the conditions."""
+        return self._read_part(columns or self.schema.names[:1], where) if self._read_part else self
+
 
 def read_split(split: str, *, row_ids: bool = False, timestamps: TimeUnit = "us") -> Rows:
     """Reads one result of `Transaction.splits`. It needs the table's files but no server."""
@@ -94,9 +129,21 @@ def warn_unread(messages: Iterable[str]) -> None:
 
 
 def _batches(reader: _native.Reader) -> Iterator[pa.RecordBatch]:
-    while True:
+    while not _exiting.is_set():
         batch = reader.next()
         warn_unread(reader.take_warnings())
         if batch is None:
             return
         yield pa.record_batch(batch)
+    raise Error("the read was stopped, because Python is exiting")
+
+
+@atexit.register
+def _stop_scans() -> None:
+    """Polars and Arrow read ahead on their own threads, which crash or hang an interpreter that ends beneath them."""
+    _exiting.set()
+    for _ in range(100 if _scans else 0):
+        time.sleep(0.05)
+        if not any(scan.gi_running for scan in list(_scans)):
+            break
+    _exiting.clear()

@@ -6,22 +6,25 @@ import json
 import math
 import os
 import re
+import shlex
 import sys
 import threading
 import time
+import weakref
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, NamedTuple, Self
 
 import pyarrow as pa
 
-from skep import _hive_types, _listings, _native
+from skep import _hive_types, _listings, _native, _write
 from skep._as_of import AsOf, to_message
-from skep._convert import Converter
-from skep._errors import CompactionError, TemporaryError, choose, invalid
+from skep._conditions import Condition
+from skep._convert import Converter, Data, open_data, schema_of
+from skep._errors import CompactionError, TemporaryError, choose, invalid, skepctl_options
 from skep._listings import CompactionInfo, DatabaseInfo, Json, LockInfo, TableInfo, TransactionInfo
 from skep._local import LocalWarehouse
 from skep._native import CompactionKind
-from skep._rows import TimeUnit
+from skep._rows import Rows, TimeUnit
 from skep._sql import Connections, SqlResult
 from skep._stream import StreamWriter
 from skep._transaction import Transaction, as_list
@@ -61,12 +64,15 @@ def connect(
     files = [os.fspath(path) for path in (tls_ca, tls_cert, tls_key, token_file)]
     if endpoint is not None and not isinstance(endpoint, str):
         endpoint = ",".join(endpoint)
-    endpoint = endpoint or os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
+    usual = os.environ.get("SKEP_ENDPOINT") or _DEFAULT_ENDPOINT
+    endpoint = endpoint or usual
     agent = agent or os.path.basename(sys.argv[0]) or "python"
     call_ms, lock_ms = (None if seconds is None else math.ceil(seconds * 1000) for seconds in (timeout, lock_timeout))
     native = _native.connect(endpoint, user or _login_name(), agent, call_ms, lock_ms, *files)
     lock_wait_ms = 60_000 if lock_ms is None else lock_ms
-    return Session(native, endpoint, lock_wait_ms, _native.read_cache(cache_bytes) if cache_bytes > 0 else None)
+    session = Session(native, endpoint, lock_wait_ms, _native.read_cache(cache_bytes) if cache_bytes > 0 else None)
+    skepctl_options[session] = "" if endpoint == usual else f"-e {shlex.quote(endpoint)} "
+    return session
 
 
 def open_warehouse(directory: str | os.PathLike[str], **options: Any) -> "Session":
@@ -92,6 +98,7 @@ def open_warehouse(directory: str | os.PathLike[str], **options: Any) -> "Sessio
         warehouse.close()
         raise
     session._on_close.callback(warehouse.close)
+    skepctl_options[session] = f"-e {shlex.quote(os.path.abspath(os.path.expanduser(directory)))} "
     return session
 
 
@@ -104,7 +111,10 @@ class CacheStats(NamedTuple):
 
 
 class Session:
-    """A connection to one server, made by `connect`. Threads may share it. Tables are named "database.table".
+    """A connection to one server, made by `connect`. Threads may share it.
+
+    Tables are named "database.table". As in SQL, a name without a database is in `default`, or in the one that the thread
+    has chosen with USE.
 
     As a context manager, it closes at the end of the block.
     """
@@ -115,6 +125,7 @@ class Session:
         self._lock_wait_ms = lock_wait_ms
         self._connections = Connections(native)
         self._blocks: dict[Transaction, int] = {}
+        self._reads: weakref.WeakSet[Transaction] = weakref.WeakSet()
         self._on_close = contextlib.ExitStack()
         self.endpoint = endpoint
 
@@ -130,6 +141,9 @@ class Session:
     def close(self) -> None:
         """Ends the session. Transactions that are still open can commit or abort, but not write."""
         with self._on_close:
+            skepctl_options.pop(self, None)
+            for txn in list(self._reads):
+                txn._abort_if_open()
             self._connections.close()
             self._native.close()
             self._cache = None
@@ -144,7 +158,50 @@ class Session:
         The commit of a serializable one also conflicts if what it has read has changed since its snapshot.
         """
         native = self._native.begin(read_only, serializable)
-        return Transaction(native, self._describe, read_only, self._lock_wait_ms, self._blocks, self._cache)
+        return Transaction(native, self._describe, self._qualify, read_only, self._lock_wait_ms, self._blocks, self._cache)
+
+    def write(
+        self,
+        table: str,
+        data: Data,
+        *,
+        mode: _write.Mode = "create",
+        on: str | Sequence[str] = (),
+        partition_by: str | Sequence[str] = (),
+        add_columns: bool = False,
+    ) -> int:
+        """Writes a frame in a transaction of its own, and returns the number of rows. Every mode creates a missing table.
+
+        Columns are matched and converted as in `Transaction.insert`. A pandas index with labels but no name of its own is
+        refused, and so is an empty string in a partition column. A failure leaves no new table, column or row.
+
+        Args:
+            mode: "create" refuses an existing table. "overwrite" replaces all rows, and "overwrite_partitions" those of the
+                partitions that the frame has rows for. "upsert" updates the rows with the frame's keys, and inserts the others.
+            on: The key columns of an upsert. A repeated key is refused, and a null matches nothing.
+            partition_by: The partition columns of a new table. An existing one must have the same, if any are given.
+            add_columns: Adds the frame's columns that the table lacks, instead of refusing them.
+        """
+        self._refuse_in_block("use the transaction's methods")
+        keys = [name.lower() for name in as_list(partition_by)]
+        return _write.write(self, self._qualify(table), open_data(data, keep_labels=True), mode, as_list(on), keys, add_columns)
+
+    def read(
+        self,
+        table: str,
+        *,
+        columns: Sequence[str] | None = None,
+        where: Sequence[Condition] = (),
+        timestamps: TimeUnit = "us",
+        as_of: AsOf | None = None,
+    ) -> Rows:
+        """Reads as `Transaction.read` does, in a snapshot of its own.
+
+        The snapshot lasts, and delays cleaning, until the session is closed or the result and its lazy scans are released.
+        """
+        self._refuse_in_block("use the transaction's methods")
+        self._reads.add(txn := self.transaction(read_only=True))
+        return txn.read(table, columns=columns, where=where, timestamps=timestamps, as_of=as_of)
 
     def sql(self, statement: str, parameters: Sequence[object] = (), *, timestamps: TimeUnit = "us") -> SqlResult:
         """Runs one statement of Hive's SQL, in which each `?` stands for the next of `parameters`.
@@ -155,28 +212,24 @@ class Session:
 
         Pass None for NULL. A float NaN is refused, because pandas also uses it for missing values.
 
-        A parameter that is assigned to a column is refused if it would lose a fraction, some of its text, its time of day
-        or its time zone. That also holds if it passes through a subquery, or a function that leaves it unchanged. There is
-        a warning if it is rounded to a `float`, `double` or `decimal`.
+        A parameter that is assigned to a column is refused if it would lose a fraction, some of its text or its time of
+        day. That also holds if it passes through a subquery, or a function that leaves it unchanged. Otherwise it is stored
+        as its literal would be, so a `timestamp` column gets an aware `datetime` in the session's time zone. There is a
+        warning if it is rounded to a `float`, `double` or `decimal`.
         """
-        blocks = [txn for txn, thread in self._blocks.copy().items() if thread == threading.get_ident()]
-        if any(txn.state == "open" for txn in blocks) and not re.match(r"(?i)\s*(SHOW|DESC|EXPLAIN|USE|SET)", statement):
-            raise invalid(
-                "this statement would not be part of the enclosing `with session.transaction()` block; "
-                "group statements with BEGIN and COMMIT, or use another session",
-                field="statement",
-            )
+        if not re.match(r"(?i)\s*(SHOW|DESC|EXPLAIN|USE|SET)", statement):
+            self._refuse_in_block("group statements with BEGIN and COMMIT")
         return self._connections.execute(statement, parameters, timestamps)
 
     def stream(self, table: str, *, source: str | None = None) -> StreamWriter:
         """Opens a writer for frequent small commits. With a `source`, each commit stores a position with its rows."""
-        info = self.table(table)
+        info = self.table(table := self._qualify(table))
         return StreamWriter(self._native.stream(table, source or ""), Converter(table, info.columns), source, bool(info.partition_by))
 
     def create_table(
         self,
         table: str,
-        schema: pa.Schema | Mapping[str, str],
+        schema: pa.Schema | Mapping[str, Any] | Data,
         *,
         partition_by: Sequence[str] = (),
         bucket_by: Sequence[str] = (),
@@ -187,20 +240,20 @@ class Session:
     ) -> TableInfo:
         """Creates a table, and its database if necessary. ORC tables are full ACID, and the others insert-only.
 
-        `schema` is an Arrow schema or a mapping such as {"id": "bigint"}. It includes the partition columns.
+        `schema` is a mapping such as {"id": "bigint"}, a schema of Arrow or Polars, or a frame, whose rows are not written.
+        It includes the partition columns.
         """
-        if isinstance(schema, Mapping):
+        if isinstance(schema, Mapping) and not hasattr(schema, "to_frame"):
             if not all(isinstance(kind, str) for kind in schema.values()):
-                raise invalid('give an Arrow schema or Hive type names, such as {"id": "bigint"}', field="schema")
+                raise invalid('give a frame, its schema or Hive type names, such as {"id": "bigint"}', field="schema")
             columns = [(name.lower(), kind) for name, kind in schema.items()]
         else:
-            columns = [(field.name.lower(), _hive_types.name_of(field.type, field.name)) for field in pa.schema(schema)]
-        keys = [name.lower() for name in as_list(partition_by)]
+            columns = _hive_types.columns_of(schema_of(schema))
         place = os.fspath(location) if location else ""
-        self._native.create_table(
-            table,
-            columns=[(name, kind) for name, kind in columns if name not in keys],
-            partition_columns=[(key, choose("partition_by", key, dict(columns))) for key in keys],
+        self._create(
+            table := self._qualify(table),
+            columns,
+            [name.lower() for name in as_list(partition_by)],
             format=format,
             location=os.path.abspath(place) if place and "://" not in place else place,
             properties=dict(properties or {}),
@@ -211,6 +264,7 @@ class Session:
 
     def drop_table(self, table: str, *, purge: bool = False) -> None:
         """Removes a table from the catalog. With `purge`, the server deletes its files once no reader needs them."""
+        table = self._qualify(table)
         # The drop's own wait cannot be interrupted, so first outwait the table's users in a transaction that can.
         with self.transaction() as txn:
             txn.lock(table, exclusive=True)
@@ -234,6 +288,7 @@ class Session:
         call that waits lets it end, and then queues its own. Without `wait`, the call returns the other one if that does at
         least as much, and otherwise raises `TemporaryError`.
         """
+        table = self._qualify(table)
         native_kind = choose("kind", kind, {member.name.lower(): member for member in CompactionKind})
         if partition is None and self.table(table).partition_by:
             partitions = self.partitions(table)
@@ -280,21 +335,42 @@ class Session:
             with contextlib.closing(Connections(self._native)) as connections:
                 listed = connections.execute(f"SHOW PARTITIONS `{info.name.replace('.', '`.`')}`", (), "us")
             return list(listed.to_arrow()[0].to_pylist())
-        return list(self._list("TableService.ListPartitions", table=_name(table))["partitions"])
+        return list(self._list("TableService.ListPartitions", table=self._name(table))["partitions"])
 
     def transactions(self, table: str | None = None) -> list[TransactionInfo]:
         """Returns the open transactions, or those that write to `table`."""
-        reply = self._list("TransactionService.ListTransactions", table=_name(table))
+        reply = self._list("TransactionService.ListTransactions", table=self._name(table))
         return [_listings.transaction(item) for item in reply["transactions"]]
 
     def locks(self, table: str | None = None) -> list[LockInfo]:
         """Returns the locks that are held or waited for."""
-        return [_listings.lock(item) for item in self._list("LockService.ListLocks", resource=_name(table))["locks"]]
+        return [_listings.lock(item) for item in self._list("LockService.ListLocks", resource=self._name(table))["locks"]]
 
     def compactions(self, table: str | None = None) -> list[CompactionInfo]:
         """Returns the queued, running and recently finished compactions."""
-        reply = self._list("CompactionService.ListCompactions", table=_name(table))
+        reply = self._list("CompactionService.ListCompactions", table=self._name(table))
         return [_listings.compaction(item) for item in reply["compactions"]]
+
+    def _create(self, table: str, columns: list[tuple[str, str]], keys: list[str], **options: Any) -> None:
+        """With a `txn_id`, only that transaction sees the table until it commits."""
+        options = {"format": "orc", "location": "", "properties": {}, "bucket_columns": [], "bucket_count": 0, "txn_id": 0, **options}
+        self._native.create_table(
+            table,
+            columns=[(name, kind) for name, kind in columns if name not in keys],
+            partition_columns=[(key, choose("partition_by", key, dict(columns))) for key in keys],
+            **options,
+        )
+
+    def _refuse_in_block(self, advice: str) -> None:
+        if any(txn.state == "open" for txn, thread in self._blocks.copy().items() if thread == threading.get_ident()):
+            message = "this statement would not be part of the enclosing `with session.transaction()` block"
+            raise invalid(f"{message}; {advice}, or use another session", field="statement")
+
+    def _qualify(self, table: str) -> str:
+        return table if "." in table else f"{self._connections.database()}.{table}"
+
+    def _name(self, table: str | None) -> Json | None:
+        return None if table is None else dict(zip(("database", "table"), _native.parse_table_name(self._qualify(table))))
 
     def _call(self, method: str, **request: object) -> Any:
         return json.loads(self._native.call(method, json.dumps(request)))
@@ -304,9 +380,9 @@ class Session:
 
     def _describe(self, table: str, txn_id: int, as_of: AsOf | None = None) -> TableInfo:
         if as_of is not None:
-            past = self._call("TableService.GetVersion", table=_name(table), txnId=txn_id, asOf=to_message(as_of))
+            past = self._call("TableService.GetVersion", table=self._name(table), txnId=txn_id, asOf=to_message(as_of))
             return _listings.table(past["table"])
-        reply = self._call("TableService.GetTable", name=_name(table), txnId=txn_id)
+        reply = self._call("TableService.GetTable", name=self._name(table), txnId=txn_id)
         return _listings.table(reply["table"])
 
 
@@ -319,10 +395,6 @@ def _unfinished(info: CompactionInfo, wanted: str, is_own: bool) -> TemporaryErr
             "ask again when that has ended"
         )
     return TemporaryError(message, metadata={"compactionId": str(info.id)})
-
-
-def _name(table: str | None) -> Json | None:
-    return None if table is None else dict(zip(("database", "table"), _native.parse_table_name(table)))
 
 
 def _login_name() -> str:

@@ -14,6 +14,7 @@ from skep._as_of import AsOf
 from skep._conditions import Condition
 from skep._convert import Converter, Data, open_data, to_array
 from skep._errors import Error, InvalidArgumentError, choose, invalid
+from skep._hive_types import ZONED_TIMESTAMP
 from skep._interrupt import interruptible
 from skep._listings import TableInfo
 from skep._native import LockMode, Matched, WriteKind
@@ -22,6 +23,8 @@ from skep._rows import ROW_ID, Rows, TimeUnit, is_nanoseconds, read_split, warn_
 T = TypeVar("T")
 State = Literal["open", "committed", "aborted", "unknown"]
 
+# Other libraries compare these as Skep does, unlike floats with their NaN and text of a fixed length.
+_PLAIN_TYPES = ("tinyint", "smallint", "int", "bigint", "string", "date", "timestamp", ZONED_TIMESTAMP)
 _CHANGE_SPLIT_BYTES = 8 << 20  # the rows of one split are in memory while they are changed
 
 
@@ -47,6 +50,7 @@ class Transaction:
         self,
         native: _native.Transaction,
         describe: Callable[[str, int, AsOf | None], TableInfo],
+        qualify: Callable[[str], str],
         read_only: bool,
         lock_wait_ms: int,
         blocks: dict["Transaction", int],
@@ -56,6 +60,8 @@ class Transaction:
         self._blocks = blocks  # the session's open `with` blocks, and their threads
         self._native = native
         self._describe = describe
+        self._qualify = qualify
+        self._added: dict[str, dict[str, str]] = {}  # columns by table, of which the server learns at the commit
         self._read_only = read_only
         self._lock_wait_ms = lock_wait_ms
         self._locked: set[tuple[str, LockMode, bool]] = set()
@@ -97,7 +103,7 @@ class Transaction:
         Before the first read or write, this also moves the snapshot past their commits. Updates, deletes and merges
         lock by themselves; call this if a plain read comes before them. `exclusive` also excludes read locks.
         """
-        self._lock(table, LockMode.EXCLUSIVE if exclusive else LockMode.EXCL_WRITE, appends_pass=False)
+        self._lock(self._qualify(table), LockMode.EXCLUSIVE if exclusive else LockMode.EXCL_WRITE, appends_pass=False)
 
     def read(
         self,
@@ -119,12 +125,22 @@ class Transaction:
             timestamps: "us" refuses values with nanoseconds, and "ns" those outside the years 1677 to 2262.
             as_of: Reads a past version instead, or the state at a time that has a time zone.
         """
+        table = self._qualify(table)
         if row_ids and as_of is not None:
             raise invalid("past rows cannot be changed; leave out row_ids", field="row_ids")
         if row_ids and not self._read_only:
             self._lock_rows(table, where)
         options = self._read_options(table, columns, where, row_ids, timestamps, as_of=as_of)
-        return Rows(lambda: self._native.read(table, options, self._cache))
+        rows = Rows(lambda: self._native.read(table, options, self._cache))
+        where = list(where)
+
+        def read_part(names: list[str], more: list[Condition]) -> Rows:
+            types = self._describe(table, self.id, as_of).columns
+            more = [condition for condition in more if types[condition[0]] in _PLAIN_TYPES]
+            return self.read(table, columns=names, where=[*where, *more], timestamps=timestamps, as_of=as_of)
+
+        rows._read_part = None if row_ids else read_part
+        return rows
 
     def splits(
         self,
@@ -139,6 +155,7 @@ class Transaction:
 
         Keep the transaction open until they are read, or a compaction may remove their files.
         """
+        table = self._qualify(table)
         splits, unread = self._native.splits(table, self._read_options(table, columns, where, as_of=as_of), split_bytes)
         warn_unread(unread)
         return splits
@@ -152,9 +169,13 @@ class Transaction:
         an Arrow dtype, named index levels become columns, and an unnamed index is dropped. A `pandas.Timestamp` keeps its
         nanoseconds, also inside lists and dicts.
         """
-        rows = open_data(data)
+        return self._insert(self._qualify(table), open_data(data), overwrite)
+
+    def _insert(self, table: str, rows: pa.RecordBatchReader, overwrite: bool, *, all_partitions: bool = False) -> int:
         count = 0
         with self._statement(table, WriteKind.OVERWRITE if overwrite else WriteKind.INSERT) as writer:
+            if all_partitions:
+                writer.truncate_all(self._native, table)
             for batch in self._converter(table).batches(rows):
                 writer.insert(batch)
                 count += len(batch)
@@ -162,6 +183,7 @@ class Transaction:
 
     def delete(self, table: str, *, where: Sequence[Condition]) -> int:
         """Deletes the rows that meet all conditions and returns their number. `where=[]` deletes every row."""
+        table = self._qualify(table)
         self._lock_rows(table, where)
         return self._delete(table, self._matching(table, [], where))
 
@@ -170,6 +192,7 @@ class Transaction:
 
         The ids are checked as in `update_rows`.
         """
+        table = self._qualify(table)
         given = open_data(rows).read_all()
         if len(given) == 0:
             return 0
@@ -183,6 +206,7 @@ class Transaction:
         The constants are Python values or pyarrow scalars, and a map needs a scalar. The update is refused if the timestamps
         that it has to read include both nanoseconds and years outside 1677 to 2262.
         """
+        table = self._qualify(table)
         self._lock_rows(table, where)
         converter = self._converter(table)
         constants = {name: converter.column(name, to_array(value)) for name, value in values.items()}
@@ -198,6 +222,7 @@ class Transaction:
         that were read from a replica before its promotion. These checks use the fields `tableid` and `numbering`, which
         SQL's `ROW__ID` lacks.
         """
+        table = self._qualify(table)
         given = open_data(rows).read_all()
         if len(given) == 0:
             return 0
@@ -219,13 +244,20 @@ class Transaction:
         insert_unmatched: bool = True,
     ) -> MergeResult:
         """Merges rows into the table by the key columns `on`. An update sets the columns that `data` has."""
+        table = self._qualify(table)
         action = choose("when_matched", when_matched, {member.name.lower(): member for member in Matched})
         rows = open_data(data).read_all()
         self._lock(table)
         # In one piece, so that the converted rows have one schema.
-        source = [self._converter(table).batch(batch) for batch in rows.combine_chunks().to_batches()]
-        keys = as_list(on)
+        converter = self._converter(table)
+        source = [converter.batch(batch) for batch in rows.combine_chunks().to_batches()]
+        keys = list(map(converter.name, as_list(on)))
         return MergeResult(*self._wait(lambda: self._native.merge(table, source, keys, action, insert_unmatched)))
+
+    def _add_columns(self, table: str, columns: list[tuple[str, str]]) -> None:
+        self.lock(table, exclusive=True)
+        self._native.add_columns(table, columns)
+        self._added[table] = dict(columns)
 
     def _lock(self, table: str, mode: LockMode = LockMode.EXCL_WRITE, *, appends_pass: bool = True) -> None:
         if (table, mode, appends_pass) not in self._locked:
@@ -247,7 +279,7 @@ class Transaction:
         return interruptible(call, cancel=self._abort_if_open)
 
     def _columns(self, table: str) -> dict[str, str]:
-        return self._describe(table, self.id, None).columns
+        return self._describe(table, self.id, None).columns | self._added.get(table, {})
 
     def _other_columns(self, table: str, names: Iterable[str]) -> list[str]:
         given = {name.lower() for name in names}

@@ -14,6 +14,7 @@
 #include "proto/wire/base_wire.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/values/temporal.h"
 
 namespace skep::sql {
 
@@ -23,10 +24,15 @@ absl::Status ShowHistory(Context& context) {
   SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
   SKEP_ASSIGN_OR_RETURN(const VersionList list, core->ListVersions(table.name, 1, INT64_MAX));
   const auto count = [](std::optional<int64_t> rows) { return rows ? std::to_string(*rows) : ""; };
+  // People read the session's time. A program needs the instant, to name the version by it.
+  const bool is_local = context.environment.prints_results;
+  const HiveType time{is_local ? TypeKind::kTimestamp : TypeKind::kTimestampLocalTz};
   TextTable rows;
   for (const CommittedVersion& version : list.versions) {
+    std::string utc;
+    AppendTimestamp({version.time.time_since_epoch().count() * 1000}, &utc);
     rows.push_back({std::to_string(version.number),
-                    context.LocalTimeText(version.time),
+                    is_local ? context.LocalTimeText(version.time) : utc,
                     version.user,
                     std::string(VersionOpName(version.op)),
                     count(version.rows.added),
@@ -34,7 +40,7 @@ absl::Status ShowHistory(Context& context) {
   }
   const HiveType number{TypeKind::kBigint}, text{TypeKind::kString};
   return context.EmitTyped({{{"version", number},
-                             {"committed_at", {TypeKind::kTimestamp}},
+                             {"committed_at", time},
                              {"user", text},
                              {"operation", text},
                              {"rows_added", number},

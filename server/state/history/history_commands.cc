@@ -87,8 +87,11 @@ void State::Impl::AddVersions(const OpenTxn& txn,
                              .user = txn.row.client->user,
                              .op = OperationOn(id, writes).value_or(VersionOp::kWrite)};
     for (const TableAlteration& alteration : command.alterations) {
-      if (alteration.table == table->name && OnlyDrops(alteration, id, writes))
-        version.op = VersionOp::kDropPartition;
+      if (alteration.table != table->name) continue;
+      if (OnlyDrops(alteration, id, writes)) version.op = VersionOp::kDropPartition;
+      // The former columns end before the version, whose rows have the new ones.
+      if (!alteration.columns.empty() && alteration.columns != table->schema.columns)
+        history.AddFormerColumns(*table, unit.seq(), now.wall, unit.effects());
     }
     if (const auto found = std::ranges::find(declared, id, &DeclaredTable::table);
         found != declared.end()) {

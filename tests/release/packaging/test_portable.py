@@ -218,7 +218,7 @@ class Wheel(RootTest):
         for wheel in PACKAGES.glob("*.whl"):
             shutil.copy(wheel, self.root.home)
         self.root.run("/opt/python/bin/python", "-m", "venv", "venv")
-        self.root.run("venv/bin/pip", "install", "--cert", f"/{CA_FILE}", pyarrow, "duckdb")
+        self.root.run("venv/bin/pip", "install", "--cert", f"/{CA_FILE}", pyarrow, "duckdb", "pandas")
         self.root.run("venv/bin/pip", "install", "--no-index", "--find-links", ".", "skep-acid")
         print(python, {one["name"]: one["version"] for one in json.loads(self.root.run("venv/bin/pip", "list", "--format", "json"))})
         example, *_ = re.findall(r"(?s)```py\n(.*?)```", (SOURCE / "docs/python.md").read_text())

@@ -62,8 +62,8 @@ class Sql(PackageTest):
             self.session.sql(statement)
         time = self.session.sql("SHOW HISTORY default.past").to_arrow()["committed_at"][0].as_py()
         with self.session.transaction(read_only=True) as txn:
-            self.assertRaises(skep.InvalidArgumentError, txn.read, "default.past", as_of=time)
-            for as_of in (1, time.replace(tzinfo=datetime.UTC)):
+            self.assertRaises(skep.InvalidArgumentError, txn.read, "default.past", as_of=time.replace(tzinfo=None))
+            for as_of in (1, time):
                 (split,) = txn.splits("default.past", as_of=as_of)
                 for rows in (txn.read("default.past", where=[("k", "<", 5)], as_of=as_of), skep.read_split(split)):
                     self.assertEqual(rows.to_arrow().to_pylist(), [{"k": 1}])
