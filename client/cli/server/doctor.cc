@@ -92,7 +92,9 @@ class Examination {
       std::erase_if(own, [&](const Finding& mine) {
         return mine.severity == "warning" && !mine.command.empty() && mine.command == one.command();
       });
-      if (one.severity() == "note") {
+      // Nothing schedules the backups of a local warehouse, of which a copy does as well.
+      const bool is_optional = !run_.global().local_endpoint.empty() && one.check() == "old_backup";
+      if (one.severity() == "note" || is_optional) {
         run_.Say("note: " + Printable(one.problem()));
       } else if (one.area() != "files" || !damaged_.contains(one.table())) {
         findings_.push_back(

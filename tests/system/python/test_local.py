@@ -3,6 +3,7 @@
 import contextlib
 import os
 import random
+import shlex
 import shutil
 import signal
 import subprocess
@@ -174,6 +175,17 @@ class Local(unittest.TestCase):
     def test_skepctl_says_why_a_table_is_missing_in_a_mistyped_directory(self):
         self.assertIn("./lkae did not exist", self.ctl("./lkae", "read", "default.t", code=3, cwd=self.home))
         self.assertIn("./DIRECTORY", self.ctl("lake", "read", "default.t", code=1, cwd=self.home))
+
+    def test_the_advice_of_an_error_reaches_the_warehouse(self):
+        with self.create() as session, self.assertRaises(skep.NotFoundError) as raised:
+            session.read("absent")
+        _, *arguments = shlex.split(str(raised.exception).split("`")[1])
+        self.assertRegex(subprocess.check_output([SKEPCTL, *arguments], text=True), r"default\b.*\bt\b")
+
+    def test_a_new_warehouse_is_healthy_without_a_backup(self):
+        self.create().close()
+        done = subprocess.run([SKEPCTL, "-e", self.path, "doctor"], capture_output=True, text=True, check=True)
+        self.assertIn("note: the store has no backup", done.stderr)
 
     def test_skepctl_opens_a_directory(self):
         self.ctl("./lake", "ingest", "default.t", "--create", input="k\n4\n", cwd=self.home)
