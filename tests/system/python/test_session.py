@@ -172,7 +172,7 @@ class Catalog(PackageTest):
         copy = pickle.loads(pickle.dumps(caught.exception))
         self.assertEqual((type(copy), copy.reason, copy.metadata["table"]),
                          (skep.NotFoundError, "NO_SUCH_TABLE", "d.absent"))
-        self.assertRaises(skep.InvalidArgumentError, self.session.table, "no_database")
+        self.assertRaises(skep.InvalidArgumentError, self.session.table, "a.b.c")
 
     def test_absent_server_is_a_temporary_error(self):
         with skep.connect(f"unix:{self.home}/absent", timeout=0.1) as session:
