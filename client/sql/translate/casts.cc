@@ -179,7 +179,7 @@ Value AdaptString(const Site& site, const Value& text, const HiveType& other) {
   return Cast(site, text, TypeKind::kDouble);
 }
 
-// Empty unless the column would cut the parameter or drop its time zone.
+// Empty unless the column would cut the parameter.
 std::string RefusalOf(const Site& site,
                       const Value& value,
                       const Column& column,
@@ -195,11 +195,11 @@ std::string RefusalOf(const Site& site,
   const std::optional<Scalar> stored = convert(*value.literal, value.type, to);
   if (!stored) return "";  // Assign reports it
   const std::string text = ScalarText(*value.literal, value.type);
-  std::string result = ScalarText(*stored, to);
+  const std::string result = ScalarText(*stored, to);
   bool is_exact = text == result;
-  if (value.type.kind == TypeKind::kTimestampLocalTz && IsTemporal(to)) {
-    result += ", without its time zone";
-    is_exact = false;
+  if (IsCharacterType(value.type) && to.kind == TypeKind::kDate) {
+    const std::string_view day = TrimBlanks(text);
+    is_exact = day.find_first_of("123456789", day.find_first_not_of("0123456789-")) == day.npos;
   } else if (IsCharacterType(to)) {
     const bool is_padding = to.kind == TypeKind::kChar &&
                             text.find_first_not_of(' ', result.size()) == std::string::npos;
@@ -227,6 +227,28 @@ std::string RefusalOf(const Site& site,
       to.ToString());
 }
 
+// A literal such as 12345678.0 is a decimal, so its text has no exponent, unlike that of a double.
+Value WithDigitsOfLiterals(const Site& site, const Value& value) {
+  Parameters texts{.are_computed_with = value.parameters->are_computed_with};
+  std::map<std::string, std::string> digits;  // by the double's text
+  std::string label = "digits";
+  for (const auto& [type, scalar] : value.parameters->values) {
+    const std::string own = ScalarText(scalar, type);
+    const std::string plain = fmt::format("{}", scalar.real + 0.0);
+    const bool is_plain = type.kind == TypeKind::kDouble && plain.find_first_of("en") == plain.npos;
+    if (is_plain && digits.emplace(own, plain).second) label += " " + plain;
+    texts.values.push_back({{TypeKind::kString}, {.text = is_plain ? plain : own}});
+  }
+  Value text = site.Call(
+      label, {value}, {TypeKind::kString}, [digits](std::span<const Scalar> given, Scalar* result) {
+        result->text = ScalarText(given[0], {TypeKind::kDouble});
+        if (digits.contains(result->text)) result->text = digits.at(result->text);
+        return Computed::kValue;
+      });
+  text.parameters = std::make_shared<const Parameters>(std::move(texts));
+  return text;
+}
+
 }  // namespace
 
 Value Cast(const Site& site, const Value& value, const HiveType& to) {
@@ -246,6 +268,8 @@ Value GuardParameters(const Site& site,
   if (value.parameters == nullptr || value.type == column.type ||
       !CanConvert(value.type, column.type))
     return value;
+  if (value.type.kind == TypeKind::kDouble && IsCharacterType(column.type))
+    return GuardParameters(site, WithDigitsOfLiterals(site, value), column, warn);
   const bool computed = value.parameters->are_computed_with;
   std::map<std::string, std::string> refusals;  // by the parameter's text
   std::string label = site.InZone("guard " + column.name + " " + column.type.ToString());

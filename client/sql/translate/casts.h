@@ -20,7 +20,7 @@ inline Value Cast(const Site& site, const Value& value, TypeKind to) {
 Value Assign(const Site& site, const Value& value, const Column& column);
 
 // For a value that is assigned to the column. The result fails where it is a parameter that would
-// be cut or lose its time zone. Warns if one would be rounded.
+// be cut. Warns if one would be rounded.
 Value GuardParameters(const Site& site,
                       const Value& value,
                       const Column& column,

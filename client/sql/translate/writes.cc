@@ -88,7 +88,8 @@ std::vector<client::Condition> Translator::TranslatePartition(
       conditions.push_back({column[0].name, Comparison::kIsNull});
       continue;
     }
-    const std::optional<Scalar> typed = site.Evaluate(Assign(site, value, column[0]));
+    const std::optional<Scalar> typed =
+        site.Evaluate(Assign(site, GuardParameters(site, value, column[0], {}), column[0]));
     if (!typed)
       site.Fail("expected a constant; the partition of NULL is '__HIVE_DEFAULT_PARTITION__'");
     const std::string text = ScalarText(typed.value_or(Scalar()), column[0].type);

@@ -60,7 +60,7 @@ class DbApiTest(PackageTest):
                             "m": "decimal(5,2)"}, {"k": [0]})
         cursor, noon = self.connect(autocommit=True).cursor(), datetime.datetime(2026, 1, 2, 12)
         for column, value in [("k", 1.7), ("k", Decimal("1.5")), ("k", "1.7"), ("s", "abcd"), ("s", 1234), ("d", noon), ("b", 2), ("f", 1e300),
-                              ("t", noon.replace(tzinfo=datetime.UTC))]:
+                              ("d", noon.replace(tzinfo=datetime.UTC)), ("d", "2026-01-02 12:00:00"), ("d", " 2026-01-02T00:01"), ("s", 1234.0)]:
             for statement in f"INSERT INTO {table} ({column}) VALUES (?)", f"UPDATE {table} SET {column} = ?":
                 with self.subTest(statement, value=value):
                     error = self.raises(dbapi.DataError, "VALUE_OUT_OF_RANGE", cursor.execute, statement, [value])
@@ -73,13 +73,32 @@ class DbApiTest(PackageTest):
                     self.raises(dbapi.DataError, "VALUE_OUT_OF_RANGE", cursor.execute, statement, [value])
             cursor.execute(f"UPDATE {table} SET {column} = {str(error).partition('or write ')[2].splitlines()[0]}", [value])
         for column, value in [("k", 2.0), ("k", "007"), ("s", 12), ("c", "ab    "), ("d", noon.replace(hour=0)), ("t", "2026-01-02 03:04:05.0"),
-                              ("t", noon.date()), ("b", 1), ("f", 0.1), ("m", 19.9), ("m", Decimal("1.500"))]:
+                              ("t", noon.date()), ("b", 1), ("f", 0.1), ("m", 19.9), ("m", Decimal("1.500")), ("d", "2026-1-2"),
+                              ("d", "2026-01-02T00:00:00.000"), ("s", 123.0)]:
             with self.subTest(column, value=value):
                 cursor.execute(f"UPDATE {table} SET {column} = ?", [value])
         cursor.execute(f"UPDATE {table} SET s = CASE s WHEN ? THEN 'a' ELSE substr(?, 2) END, k = ? * 2", ["abcd", "abcd", 1.5])
         cursor.execute(f"INSERT INTO {table} (s, k) SELECT nullif(?, 'none'), x FROM (VALUES (?), (?)) v(x) WHERE x = floor(x)", ["none", 1.5, 2.0])
         for column, value in ("f", 1 / 3), ("m", Decimal("1.005")):
             self.assertWarnsRegex(dbapi.Warning, "rounded", cursor.execute, f"UPDATE {table} SET {column} = ?", [value])
+
+    def test_a_parameter_is_stored_as_its_literal(self):
+        cursor = self.connect(autocommit=True).cursor()
+        cursor.execute("SET hive.local.time.zone=Asia/Tokyo")
+        noon = datetime.datetime(2026, 1, 2, 12, tzinfo=datetime.UTC)
+        for kind, pairs in {"string": [(value, repr(value)) for value in (12345678.0, 1e15, 0.00012, -2.5, -0.0, 1e16, 1e-5, 7)],
+                            "timestamp": [(noon, "TIMESTAMPLOCALTZ '2026-01-02 12:00:00 UTC'")],
+                            "decimal(5,2)": [(1.005, "1.005"), (-2.675, "-2.675")]}.items():
+            table = self.table({"k": "int", "v": kind})
+            with warnings.catch_warnings(action="ignore", category=dbapi.Warning):
+                for key, (value, literal) in enumerate(pairs):
+                    cursor.execute(f"INSERT INTO {table} VALUES ({key}, {literal}), ({key}, ?)", [value])
+                    cursor.execute(f"INSERT INTO {table} SELECT {key}, coalesce(x, NULL) FROM (VALUES (?), (?)) v(x)", [value, value])
+                cursor.executemany(f"INSERT INTO {table} VALUES (0, ?)", [pairs[0][:1]] * 1000)
+            self.assertEqual(cursor.execute(f"SELECT k, collect_set(v) FROM {table} GROUP BY k HAVING min(v) <> max(v)").fetchall(), [])
+        table = self.table({"k": "int", "p": "string"}, partition_by="p")
+        cursor.execute(f"INSERT INTO {table} PARTITION (p = ?) VALUES (1)", [12345678.0])
+        self.assert_rows(table, [{"k": 1, "p": "12345678"}])
 
     def test_many_rows_are_stored_as_a_few_are(self):
         columns = {"k": "bigint", "s": "varchar(5)", "x": "double", "m": "decimal(5,2)", "t": "timestamp", "b": "binary", "p": "string"}
