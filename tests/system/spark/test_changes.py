@@ -61,9 +61,9 @@ class Columns(SparkTest):
     def test_the_advised_property_clears_the_way(self):
         table = self.table("(k int, s string, n int)", "INSERT INTO $ VALUES (1, 'a', 2)")
         self.sql(f"ALTER TABLE {table} RENAME COLUMN n TO m")
-        setting = re.findall(r"ALTER TABLE .*?\)", self.refuses("First run", f"ALTER TABLE {table} DROP COLUMN s"))[0]
-        self.sql(re.findall(r"INSERT .*? FROM d\.\w+", self.refuses("older files", setting))[0])
-        self.sql(setting)
+        advice = self.refuses("First rewrite", f"ALTER TABLE {table} DROP COLUMN s")
+        self.sql(re.findall(r"INSERT .*? FROM d\.\w+", advice)[0])
+        self.sql(re.findall(r"ALTER TABLE .*?\)", advice)[0])
         self.sql(f"ALTER TABLE {table} DROP COLUMN s")
         self.assert_both_read(table, [(1, 2)])
 
