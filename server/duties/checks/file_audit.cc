@@ -247,10 +247,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     const auto audits = std::make_shared<const std::vector<PartitionAudit>>(std::move(examined));
     const CommitSeq seq = batch.view.write_ids.seq;
     const TableRow listed = batch.view.table;
+    const std::set<std::string> known = batch.damaged;
     Ask<bool>(
         port_,
         executor_,
-        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits, was = batch.damaged](
+        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits, known](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(listed.id));
           for (const PartitionAudit& audit : *audits)
@@ -258,10 +259,10 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
                 SuspendIfAhead(state, listed, audit.update.partition, audit.listing));
           SKEP_ASSIGN_OR_RETURN(const bool changed,
                                 accepts ? ChangedSince(state, now.table, *audits, seq) : false);
-          const std::set<std::string> damaged = state.files().DamagedPartitions(listed.id);
+          const std::set<std::string> still = state.files().DamagedPartitions(listed.id);
           bool stale = changed || now.table.cleaned_seq > seq;
           for (const PartitionAudit& one : *audits)
-            stale |= was.contains(one.update.partition) && !damaged.contains(one.update.partition);
+            stale |= known.contains(one.update.partition) && !still.contains(one.update.partition);
           for (const PartitionAudit& audit : *audits) {
             if (!stale || audit.problems.empty())
               state.files().UpdateRecord(audit.update, time, unit);
