@@ -114,24 +114,13 @@ absl::StatusOr<std::map<std::string, bool>> ListContents(FileSystem& fs,
   return all;
 }
 
-// Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
-// `conflict` gets a directory that leaves only the owner because it admits another group.
-absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
-                                        const std::vector<std::string>& sources,
-                                        const std::string& target,
-                                        int depth,
-                                        std::string* conflict = nullptr) {
-  if (IsInCloud(target) || !fs.CapabilitiesAt(target).permissions) return Permissions();
-  const std::string place = Locate(fs, target).spelling();
-  std::set<std::string> read, seen;
-  std::vector<std::string> gates;
-  for (const std::string& source : sources) {
-    std::string dir = *read.insert(Locate(fs, source).spelling()).first;
-    for (; !dir.empty() && !HasPathPrefix(place, dir) && seen.insert(dir).second;
-         dir = ParentPath(dir))
-      gates.push_back(dir);
-  }
-  SKEP_ASSIGN_OR_RETURN(const auto contents, ListContents(fs, {read.begin(), read.end()}, depth));
+// Who may pass all `gates`, list those in `read`, and use their `contents`.
+absl::StatusOr<Permissions> PassGates(FileSystem& fs,
+                                      const std::set<std::string>& read,
+                                      std::vector<std::string> gates,
+                                      const std::map<std::string, bool>& contents,
+                                      const std::string& place,
+                                      std::string* conflict) {
   for (const auto& [path, is_file] : contents) gates.push_back(path);
   SKEP_ASSIGN_OR_RETURN(const auto found, GetAllPermissions(fs, gates));
   Permissions readers;
@@ -162,6 +151,27 @@ absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
   // Colleagues and the daemon go on writing through the group that is left.
   if ((readers.mode & 050) == 050) readers.mode |= group_write;
   return readers;
+}
+
+// Who may read all `sources`. The directories that also hold `target` go on protecting the rows.
+// `conflict` gets a directory that leaves only the owner because it admits another group.
+absl::StatusOr<Permissions> FindReaders(FileSystem& fs,
+                                        const std::vector<std::string>& sources,
+                                        const std::string& target,
+                                        int depth,
+                                        std::string* conflict = nullptr) {
+  if (IsInCloud(target) || !fs.CapabilitiesAt(target).permissions) return Permissions();
+  const std::string place = Locate(fs, target).spelling();
+  std::set<std::string> read, seen;
+  std::vector<std::string> gates;
+  for (const std::string& source : sources) {
+    std::string dir = *read.insert(Locate(fs, source).spelling()).first;
+    for (; !dir.empty() && !HasPathPrefix(place, dir) && seen.insert(dir).second;
+         dir = ParentPath(dir))
+      gates.push_back(dir);
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto contents, ListContents(fs, {read.begin(), read.end()}, depth));
+  return PassGates(fs, read, std::move(gates), contents, place, conflict);
 }
 
 // With `may_replace`, permissions that `path` has in common with its parent give way to those of
