@@ -343,6 +343,10 @@ struct Ingest {
   std::string escapes;  // "none", "quoted", "all"; empty: detect
   std::string binary;   // "text", "hex", "base64", "escaped"
   bool keep_blank_rows = false;
+  bool skip_blank_rows = false;
+  bool keep_all_rows = false;
+  int32_t header_rows = 0;
+  int32_t skip_footer = 0;
   bool no_path_partitions = false;
   std::optional<std::string> null_text;
   std::string encoding;

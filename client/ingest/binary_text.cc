@@ -80,7 +80,9 @@ bool LooksEncoded(std::string_view text) {
   if ((text.find("\\x") != std::string_view::npos || IsPythonBytes(text)) &&
       DecodeEscapedBytes(text))
     return true;
-  return text.ends_with('=') && DecodeBinary(text, BinaryEncoding::kBase64);
+  if (text.empty() || text.find(' ') != std::string_view::npos) return false;
+  return DecodeHexBytes(text) ||
+         (text.size() % 4 == 0 && DecodeBinary(text, BinaryEncoding::kBase64));
 }
 
 }  // namespace skep::ingest

@@ -15,7 +15,7 @@ namespace skep::ingest {
 //   kEscaped  DuckDB's \x00\xFFA, pandas' b'\x00\xffA'
 std::optional<std::string> DecodeBinary(std::string_view text, BinaryEncoding encoding);
 
-// True if `text` is unlikely to be meant as its own bytes.
+// True if `text` is also valid in one of the encodings, and has other bytes there.
 bool LooksEncoded(std::string_view text);
 
 }  // namespace skep::ingest

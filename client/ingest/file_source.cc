@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/arrow_status.h"
+#include "storage/format/avro/resolution.h"
 #include "storage/format/cast.h"
 #include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
@@ -43,26 +44,29 @@ class FileSource final : public RowSource {
         reader_(std::move(reader)),
         options_(options) {}
 
-  absl::StatusOr<std::vector<Column>> InferColumns() override {
-    std::vector<Column> columns;
+  // A string holds what another file has as any other type.
+  absl::Status Survey(FieldEvidence& table) override {
+    const bool is_first = table.fields.empty();
     for (const Column& column : reader_->columns()) {
-      columns.push_back({NormalizeColumnName(column.name), WithoutZones(column.type), ""});
+      const std::string name = NormalizeColumnName(column.name);
+      if (!is_first && !table.indices.contains(name)) continue;
+      std::optional<HiveType>& type = table.Field(name, name).declared;
+      if (!type || column.type.kind == TypeKind::kString) type = WithoutZones(column.type);
     }
-    return columns;
+    return absl::OkStatus();
   }
 
   absl::Status Start(const Target& target) override {
     schema_ = format::ArrowSchemaOf(target.columns);
     const std::vector<std::string> names = NamesOfColumns(reader_->columns());
     SKEP_ASSIGN_OR_RETURN(const auto indices, MatchColumns(name_, names, target, options_));
-    SKEP_RETURN_IF_ERROR(KeepStoredBytes(target, indices));
+    SKEP_RETURN_IF_ERROR(KeepStoredValues(target, indices));
     origins_.resize(target.columns.size());
     std::vector<std::string> wanted;
     for (size_t i = 0; i < indices.size(); ++i) {
       if (!indices[i]) continue;
-      SKEP_ASSIGN_OR_RETURN(
-          format::Cast cast,
-          CastForInput(name_, reader_->columns()[i], target.columns[*indices[i]].type));
+      const HiveType& to = target.columns[*indices[i]].type;
+      SKEP_ASSIGN_OR_RETURN(format::Cast cast, CastForInput(name_, reader_->columns()[i], to));
       origins_[*indices[i]] = {names[i], std::move(cast)};
       wanted.push_back(names[i]);
     }
@@ -93,9 +97,8 @@ class FileSource final : public RowSource {
   }
   std::vector<int> GivenColumns() const override {
     std::vector<int> given;
-    for (size_t i = 0; i < origins_.size(); ++i) {
+    for (size_t i = 0; i < origins_.size(); ++i)
       if (origins_[i]) given.push_back(static_cast<int>(i));
-    }
     return given;
   }
   int64_t bytes_read() const override { return 0; }
@@ -107,12 +110,14 @@ class FileSource final : public RowSource {
   };
 
   // A binary column gets the bytes of a UUID, not those of its text.
-  absl::Status KeepStoredBytes(const Target& target,
-                               const std::vector<std::optional<size_t>>& indices) {
+  absl::Status KeepStoredValues(const Target& target, const auto& indices) {
     std::vector<Column> declared;
-    for (size_t i = 0; i < indices.size() && kind_ == FileFormat::kParquet; ++i) {
-      if (indices[i] && HasBinary(target.columns[*indices[i]].type))
-        declared.push_back({reader_->columns()[i].name, target.columns[*indices[i]].type, ""});
+    for (size_t i = 0; i < indices.size(); ++i) {
+      const Column& own = reader_->columns()[i];
+      const HiveType& to = indices[i] ? target.columns[*indices[i]].type : HiveType();
+      if (kind_ == FileFormat::kParquet && HasBinary(to)) declared.push_back({own.name, to, ""});
+      if (const auto as = format::AvroTypeForInput(own.type, to); as && kind_ == FileFormat::kAvro)
+        declared.push_back({own.name, *as, ""});
     }
     if (declared.empty()) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(reader_, format_->OpenReader(path_, declared));

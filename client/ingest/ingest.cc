@@ -22,6 +22,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/properties/stream_positions.h"
 #include "storage/model/properties/undone_writes.h"
+#include "storage/model/table.h"
 
 namespace skep::ingest {
 namespace {
@@ -66,6 +67,7 @@ class Ingester {
     SKEP_ASSIGN_OR_RETURN(target_, TargetOf(table));
     target_.fixed_partition = !options_.partition.empty();
     target_.merging = options_.merge.has_value();
+    target_.keeps_spellings = options_.create.has_value();
     return absl::OkStatus();
   }
 
@@ -90,7 +92,9 @@ class Ingester {
 
   // The table is created only when its first rows have been parsed.
   absl::Status InferTable() {
-    SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, inputs_.InferColumns());
+    SKEP_ASSIGN_OR_RETURN(FieldEvidence found, inputs_.Survey());
+    SKEP_ASSIGN_OR_RETURN(std::vector<Column> columns, found.Columns());
+    const std::vector<std::string> fields = NamesOfColumns(columns);
     client::TableSpec& spec = pending_table_.emplace(*options_.create);
     spec.name = options_.table;
     const auto chosen =
@@ -107,7 +111,15 @@ class Ingester {
       spec.columns.push_back({column.name, column.type.ToString(), ""});
     }
     if (options_.dry_run) options_.on_create(spec);
-    return SetTarget({.columns = spec.columns, .partition_columns = spec.partition_columns});
+    SKEP_RETURN_IF_ERROR(
+        SetTarget({.columns = spec.columns, .partition_columns = spec.partition_columns}));
+    target_.fields = fields;
+    target_.keeps_spellings = !inputs_.is_surveyed();
+    for (const Column& column : target_.columns) {
+      const ValueEvidence& values = found.Field(column.name, column.name).values;
+      target_.conventions.push_back(IsTextType(column.type) ? Convention() : values.Shown());
+    }
+    return absl::OkStatus();
   }
 
   absl::Status CreateTableIfPending() {

@@ -1,5 +1,7 @@
 #include "client/ingest/input_files.h"
 
+#include <filesystem>
+#include <span>
 #include <utility>
 
 #include <arrow/api.h>
@@ -26,24 +28,44 @@ absl::Status InputFiles::Open(const std::string& position) {
     });
   }
   SKEP_ASSIGN_OR_RETURN(committed_, SourcePosition::Parse(position, options_.source));
-  return OpenNext();
+  SKEP_ASSIGN_OR_RETURN(first_, TextInput::Open(paths_[0].path, options_.input.encoding));
+  return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<Column>> InputFiles::InferColumns() {
-  absl::StatusOr<std::vector<Column>> columns = input_->InferColumns();
-  while (input_->IsEmptyText() && paths_.size() > 1) {
+absl::StatusOr<FieldEvidence> InputFiles::Survey() {
+  FieldEvidence table;
+  const auto add = [&](const std::string& path, std::unique_ptr<TextInput> text) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const auto source,
+                          OpenRowSource(fs_, path, std::move(text), source_options_));
+    return source->Survey(table);
+  };
+  while (true) {
+    SKEP_ASSIGN_OR_RETURN(auto text, first_->Reread(paths_[0].path, kInferenceSampleBytes));
+    const absl::Status status = add(paths_[0].path, std::move(text));
+    surveyed_ = first_->is_rereadable();
+    // The sample of a stream may end anywhere, and the rows before an error are still to be loaded.
+    if (surveyed_ || table.fields.empty()) SKEP_RETURN_IF_ERROR(status);
+    if (!table.fields.empty()) break;
+    if (paths_.size() == 1)
+      return InputError(first_->name(), "is empty, so there are no columns to infer");
     paths_.erase(paths_.begin());
-    opened_ = 0;
-    SKEP_RETURN_IF_ERROR(OpenNext());
-    absl::StatusOr<std::vector<Column>> next = input_->InferColumns();
-    if (!columns.ok() || !input_->IsEmptyText()) columns = std::move(next);
+    SKEP_ASSIGN_OR_RETURN(first_, TextInput::Open(paths_[0].path, options_.input.encoding));
   }
-  return columns;
+  for (const InputPath& later : std::span(paths_).subspan(1)) {
+    std::error_code ignored;
+    if (later.path == "-" || !std::filesystem::is_regular_file(later.path, ignored)) {
+      surveyed_ = false;
+      continue;
+    }
+    SKEP_ASSIGN_OR_RETURN(auto text, TextInput::Open(later.path, options_.input.encoding));
+    SKEP_RETURN_IF_ERROR(add(later.path, std::move(text)));
+  }
+  return table;
 }
 
 absl::Status InputFiles::Start(const Target& target) {
   target_ = target;
-  return path_columns_.Start(paths_[opened_ - 1], target_, source_options_, *input_);
+  return StartNext(std::move(first_));
 }
 
 absl::StatusOr<format::BatchPtr> InputFiles::Next(int64_t max_rows) {
@@ -82,26 +104,27 @@ absl::StatusOr<format::BatchPtr> InputFiles::Next(int64_t max_rows) {
   }
   return NotAReplay(
       Places().Of(batch->num_rows() - 1) + " differs",
-      fmt::format(". If an earlier release began it, give --escapes none, and remove the blank "
-                  "rows from the input, which that release skipped"
+      fmt::format(". If an earlier release began it, give --escapes none --skip-blank-rows"
                   ". If the table has that very row cut short, because it was still being "
                   "written, correct it there, and set the table property {} to '{}'",
                   client::SourcePositionKey(options_.source),
                   Position()));
 }
 
-absl::Status InputFiles::OpenNext() {
+absl::Status InputFiles::StartNext(std::unique_ptr<TextInput> text) {
   if (input_ != nullptr) earlier_bytes_ = bytes_read();
-  SKEP_ASSIGN_OR_RETURN(input_, OpenRowSource(fs_, paths_[opened_++].path, source_options_));
-  return absl::OkStatus();
+  const InputPath& path = paths_[opened_++];
+  SKEP_ASSIGN_OR_RETURN(input_, OpenRowSource(fs_, path.path, std::move(text), source_options_));
+  return path_columns_.Start(path, target_, source_options_, *input_);
 }
 
 absl::StatusOr<format::BatchPtr> InputFiles::Read(int64_t max_rows) {
   while (true) {
     SKEP_ASSIGN_OR_RETURN(format::BatchPtr batch, input_->Next(max_rows));
     if (batch != nullptr || opened_ == paths_.size()) return batch;
-    SKEP_RETURN_IF_ERROR(OpenNext());
-    SKEP_RETURN_IF_ERROR(Start(target_));
+    SKEP_ASSIGN_OR_RETURN(auto text,
+                          TextInput::Open(paths_[opened_].path, options_.input.encoding));
+    SKEP_RETURN_IF_ERROR(StartNext(std::move(text)));
   }
 }
 

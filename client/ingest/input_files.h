@@ -17,7 +17,7 @@ namespace skep::ingest {
 
 // The files or standard input of one ingest, one after the other. It goes on where an earlier
 // ingest stopped by reading them again from the start, and Next returns empty batches meanwhile.
-class InputFiles final : public RowSource {
+class InputFiles {
  public:
   // `fs` and `options` must outlive this.
   InputFiles(fs::FileSystem& fs, const IngestOptions& options) : fs_(fs), options_(options) {}
@@ -31,18 +31,20 @@ class InputFiles final : public RowSource {
   // The rows before the position of Open that have been passed.
   int64_t skipped_rows() const { return std::min(position_.rows, committed_.rows); }
 
-  // Of the first file itself, after text files without rows have been dropped from `paths`.
-  absl::StatusOr<std::vector<Column>> InferColumns() override;
-  absl::Status Start(const Target& target) override;
-  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override;
-  RowPlaces Places() const override { return input_->Places(); }
-  std::vector<int> GivenColumns() const override {
-    return path_columns_.AddTo(input_->GivenColumns());
-  }
-  int64_t bytes_read() const override { return earlier_bytes_ + input_->bytes_read(); }
+  // Reads all files, or the beginning of a pipe, and drops empty first files from `paths`.
+  absl::StatusOr<FieldEvidence> Survey();
+  // Whether that has seen every value.
+  bool is_surveyed() const { return surveyed_; }
+
+  // As in RowSource.
+  absl::Status Start(const Target& target);
+  absl::StatusOr<format::BatchPtr> Next(int64_t max_rows);
+  RowPlaces Places() const { return input_->Places(); }
+  std::vector<int> GivenColumns() const { return path_columns_.AddTo(input_->GivenColumns()); }
+  int64_t bytes_read() const { return earlier_bytes_ + input_->bytes_read(); }
 
  private:
-  absl::Status OpenNext();
+  absl::Status StartNext(std::unique_ptr<TextInput> text);
   absl::StatusOr<format::BatchPtr> Read(int64_t max_rows);
   absl::Status NotAReplay(const std::string& reason, const std::string& further = "") const;
 
@@ -53,6 +55,8 @@ class InputFiles final : public RowSource {
   std::vector<InputPath> paths_;
   PathColumns path_columns_;  // of `input_`
   std::unique_ptr<RowSource> input_;
+  std::unique_ptr<TextInput> first_;  // until Start
+  bool surveyed_ = false;
   size_t opened_ = 0;
   int64_t earlier_bytes_ = 0;
   SourcePosition committed_;  // by an earlier ingest

@@ -33,6 +33,7 @@ absl::Status JsonColumns::Append(const format::JsonValue& object,
     if (!index) return UnknownColumnError(place(), member.key, columns_);
     matched = true;
     format::ColumnBuilder& column = rows.column(*index);
+    values.Select(*index);
     while (column.length() < row) column.AppendNull();
     const absl::Status status = column.length() == row
                                     ? values.AppendJson(member, column)

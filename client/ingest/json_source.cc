@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -21,7 +20,6 @@ namespace skep::ingest {
 namespace {
 
 using format::JsonValue;
-using JsonValues = std::vector<const JsonValue*>;
 
 // Of --create. The first is what a table may have.
 constexpr size_t kMaxKeysOfObject = 10'000;
@@ -124,29 +122,8 @@ class JsonSource final : public TextSource {
     values_.SetBinaryEncoding(options.binary, input_->name());
   }
 
-  absl::StatusOr<std::vector<Column>> InferColumns() override {
-    SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 1));
-    SKEP_RETURN_IF_ERROR(FillFirstObject());
-    empty_ = input_->at_end() && input_->text().empty();
-    const std::vector<JsonValue> sample = ParseSample();
-    if (sample.size() == 1 && !sample[0].children.empty())
-      SKEP_RETURN_IF_ERROR(CheckIsRow(sample[0]));
-    WarnOfEvents(sample);
-    JsonValues objects;
-    for (const JsonValue& object : sample) objects.push_back(&object);
-    std::vector<Column> columns;
-    SKEP_ASSIGN_OR_RETURN(const auto groups, GroupMembers(objects, NormalizeColumnName));
-    for (const auto& [name, members] : groups) {
-      SKEP_ASSIGN_OR_RETURN(HiveType type, InferType(name, members));
-      columns.push_back({.name = name, .type = std::move(type)});
-    }
-    if (!columns.empty()) return columns;
-    return InputError(input_->name(), "is empty, so there are no columns to infer");
-  }
-
-  bool IsEmptyText() const override { return empty_; }
-
   absl::Status Start(const Target& target) override {
+    if (survey_) return StartSurvey();
     columns_ = target.columns;
     for (const Column& column : columns_)
       widest_element_ = std::max(widest_element_, WidestElement(column.type));
@@ -155,6 +132,7 @@ class JsonSource final : public TextSource {
     rows_.emplace(columns_);
     members_.emplace(columns_, options_.ignore_extra_columns);
     SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
+    std::vector<ValueEvidence> strings(columns_.size());
     std::vector<std::string> names;  // one per column; unknown keys are reported with their line
     for (const JsonValue& object : ParseSample()) {
       for (const JsonValue& member : object.children) {
@@ -162,9 +140,12 @@ class JsonSource final : public TextSource {
         if (!index) continue;
         const Column& column = columns_[*index];
         if (sampled_.insert(static_cast<int>(*index)).second) names.push_back(column.name);
-        if (member.kind == JsonValue::Kind::kString) values_.Observe(member.text, column.type);
+        if (member.kind == JsonValue::Kind::kString && !IsTextType(column.type) &&
+            !IsWordForNull(member.text))
+          strings[*index].Add(member.text);
       }
     }
+    values_.Start(target, strings);
     if (names.empty()) return absl::OkStatus();
     // A key that the first rows lack may still come, so only partition columns are insisted on.
     SourceOptions quiet = options_;
@@ -212,8 +193,8 @@ class JsonSource final : public TextSource {
 
   TextInput& input() override { return *input_; }
   int64_t lines() const override { return line_; }
-  void Skip(size_t bytes, int64_t lines) override {
-    line_ += lines;
+  void Absorb(const TextSource& fork, size_t bytes) override {
+    line_ += fork.lines();
     input_->Consume(bytes);
   }
 
@@ -227,6 +208,7 @@ class JsonSource final : public TextSource {
     fork->merging_ = merging_;
     fork->defaulted_ = defaulted_;
     fork->given_ = given_;
+    fork->survey_ = survey_;
     fork->rows_.emplace(columns_);
     return fork;
   }
@@ -238,11 +220,17 @@ class JsonSource final : public TextSource {
   }
 
  private:
-  void WarnOfEvents(const std::vector<JsonValue>& sample) const {
+  absl::Status StartSurvey() {
+    rows_.emplace(columns_);
+    SKEP_RETURN_IF_ERROR(FillFirstObject());
+    SKEP_RETURN_IF_ERROR(input_->FillSample(input_->text().find('\n') + kConventionSampleBytes, 1));
+    const std::vector<JsonValue> sample = ParseSample();
     for (const JsonValue& object : sample) {
       if (const std::optional<std::string> event = DescribeKeptEvent(object))
-        return options_.warn(input_->name() + " " + *event);
+        options_.warn(input_->name() + " " + *event);
     }
+    const bool is_alone = sample.size() == 1 && input_->at_end() && !sample[0].children.empty();
+    return is_alone ? CheckIsRow(sample[0]) : absl::OkStatus();
   }
 
   std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
@@ -323,77 +311,30 @@ class JsonSource final : public TextSource {
     return objects;
   }
 
-  // Members by name, in order of first appearance.
-  absl::StatusOr<std::vector<std::pair<std::string, JsonValues>>> GroupMembers(
-      const JsonValues& objects, std::string (*name_of)(std::string_view)) {
-    std::vector<std::pair<std::string, JsonValues>> groups;
-    std::map<std::string, size_t> indices;
-    for (const JsonValue* object : objects) {
-      for (const JsonValue& member : object->children) {
-        const auto [entry, is_new] = indices.try_emplace(name_of(member.key), groups.size());
-        if (is_new) groups.emplace_back(entry->first, JsonValues());
-        if (is_new && (groups.size() > kMaxKeysOfObject || ++keys_ > kMaxKeys)) {
-          return InputError(
-              input_->name(),
-              fmt::format("has more than {} different keys in one place, or {} in all, such as {}; "
-                          "create the table first, with a map for keys that vary",
-                          kMaxKeysOfObject,
-                          kMaxKeys,
-                          format::QuotedValue(member.key)));
-        }
-        groups[entry->second].second.push_back(&member);
+  absl::Status Observe(const JsonValue& value, FieldEvidence& field) {
+    if (value.kind == JsonValue::Kind::kNull) return absl::OkStatus();
+    field.json_kinds |= 1 << static_cast<int>(value.kind);
+    if (!value.is_nested()) field.values.Add(value);
+    for (const JsonValue& child : value.children) {
+      const bool is_column = &field == &*survey_;
+      const std::string key = is_column ? NormalizeColumnName(child.key) : AsciiLower(child.key);
+      const size_t known = field.fields.size();
+      FieldEvidence& member = field.Field(key,
+                                          is_column                               ? key
+                                          : value.kind == JsonValue::Kind::kArray ? field.name
+                                                                                  : child.key);
+      if (field.fields.size() > known && (known >= kMaxKeysOfObject || ++keys_ > kMaxKeys)) {
+        return InputError(
+            input_->name(),
+            fmt::format("has more than {} different keys in one place, or {} in all, such as {}; "
+                        "create the table first, with a map for keys that vary",
+                        kMaxKeysOfObject,
+                        kMaxKeys,
+                        format::QuotedValue(child.key)));
       }
+      SKEP_RETURN_IF_ERROR(Observe(child, member));
     }
-    return groups;
-  }
-
-  absl::StatusOr<HiveType> InferType(const std::string& name, JsonValues values) {
-    std::erase_if(values, [](const auto* value) { return value->kind == JsonValue::Kind::kNull; });
-    const auto count = [&](JsonValue::Kind kind) {
-      return std::ranges::count(values, kind, &JsonValue::kind);
-    };
-    const int64_t arrays = count(JsonValue::Kind::kArray);
-    const int64_t objects = count(JsonValue::Kind::kObject);
-    if (arrays + objects == 0) return InferPrimitive(values);
-    if (std::max(arrays, objects) < std::ssize(values)) {
-      return InputError(input_->name(),
-                        "`" + Printable(name) +
-                            "` mixes arrays, objects and plain values, which "
-                            "no column type can hold");
-    }
-    HiveType type{.kind = arrays > 0 ? TypeKind::kList : TypeKind::kStruct};
-    if (arrays > 0) {
-      JsonValues elements;
-      for (const JsonValue* array : values) {
-        for (const JsonValue& element : array->children) elements.push_back(&element);
-      }
-      SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(), InferType(name, std::move(elements)));
-      return type;
-    }
-    SKEP_ASSIGN_OR_RETURN(const auto groups, GroupMembers(values, AsciiLower));
-    for (const auto& [lower_case, members] : groups) {
-      const std::string& field = members.front()->key;
-      SKEP_ASSIGN_OR_RETURN(type.children.emplace_back(),
-                            InferType(fmt::format("{}.{}", name, field), members));
-      type.field_names.push_back(field);
-    }
-    return type.children.empty() ? ParseHiveType("map<string,string>") : type;
-  }
-
-  // A JSON string stays a string unless it holds a date, or stands for NaN or an infinity among
-  // numbers.
-  HiveType InferPrimitive(const JsonValues& values) {
-    const bool has_numbers =
-        std::ranges::count(values, JsonValue::Kind::kNumber, &JsonValue::kind) > 0;
-    const bool has_strings = std::ranges::any_of(values, [&](const JsonValue* value) {
-      return value->kind == JsonValue::Kind::kString && !(has_numbers && IsNonFinite(value->text));
-    });
-    std::vector<std::string_view> texts;
-    for (const JsonValue* value : values) texts.emplace_back(value->text);
-    const SourceOptions options{{.decimal_mark = DecimalMark::kPoint}};
-    const HiveType type = ValueParser(options).InferType(texts);
-    const bool time = type.kind == TypeKind::kDate || type.kind == TypeKind::kTimestamp;
-    return has_strings && !time ? HiveType{.kind = TypeKind::kString} : type;
+    return absl::OkStatus();
   }
 
   // A missing key could mean null or unchanged.
@@ -423,8 +364,10 @@ class JsonSource final : public TextSource {
   }
 
   absl::Status AppendObject(const JsonValue& object) {
-    SKEP_RETURN_IF_ERROR(members_->Append(
-        object, std::ssize(lines_), values_, *rows_, [this] { return Line(line_); }));
+    SKEP_RETURN_IF_ERROR(
+        survey_ ? Observe(object, *survey_)
+                : members_->Append(
+                      object, std::ssize(lines_), values_, *rows_, [this] { return Line(line_); }));
     if (merging_) SKEP_RETURN_IF_ERROR(CheckSameKeys());
     lines_.push_back(line_);
     return absl::OkStatus();
@@ -436,10 +379,9 @@ class JsonSource final : public TextSource {
   std::vector<Column> columns_;
   std::optional<JsonColumns> members_;
   std::set<int> sampled_;  // the columns of the first objects
-  size_t keys_ = 0;        // that InferColumns has met
+  size_t keys_ = 0;        // that the survey has met
   int64_t widest_element_ = 0;
   bool merging_ = false;
-  bool empty_ = false;
   std::vector<int> defaulted_;
   // In a merge, the columns of the first object. Otherwise those of `defaulted_` in this batch.
   std::vector<int> given_;

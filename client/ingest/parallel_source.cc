@@ -31,16 +31,18 @@ struct ParsedBatch {
 struct TextPart {
   std::string_view text;
   std::vector<ParsedBatch> batches = {};
-  int64_t lines = 0;
+  SourceOptions options = {};
+  std::unique_ptr<TextSource> fork = nullptr;
+  bool warned = false;
   bool parsed = false;
 };
 
-// Leaves out the last lines, which are too few for a part.
+// Leaves out the last lines, which are too few for a part and may hold totals.
 std::vector<TextPart> CutAtLineBreaks(std::string_view text, size_t part_bytes) {
   std::vector<TextPart> parts;
   while (parts.size() < kPartsAtOnce) {
     const size_t end = text.substr(0, 2 * part_bytes).find('\n', part_bytes);
-    if (end == std::string_view::npos) break;
+    if (text.find_first_not_of("\r\n", end) == std::string_view::npos) break;
     parts.push_back({text.substr(0, end + 1)});
     text.remove_prefix(end + 1);
   }
@@ -52,8 +54,16 @@ class ParallelSource final : public RowSource {
   ParallelSource(std::unique_ptr<TextSource> source, const SourceOptions& options)
       : source_(std::move(source)), options_(options) {}
 
-  absl::StatusOr<std::vector<Column>> InferColumns() override { return source_->InferColumns(); }
-  bool IsEmptyText() const override { return source_->IsEmptyText(); }
+  absl::Status Survey(FieldEvidence& table) override {
+    absl::Status status = source_->Survey(table);
+    while (status.ok()) {
+      const absl::StatusOr<format::BatchPtr> batch = Next(batch_rows_);
+      status = batch.status();
+      if (status.ok() && *batch == nullptr) break;
+    }
+    table = source_->survey().value_or(table);
+    return status;
+  }
   absl::Status Start(const Target& target) override {
     part_bytes_ =
         std::clamp(target.columns.size() * kPartBytesPerColumn, kMinPartBytes, kMaxPartBytes);
@@ -70,7 +80,8 @@ class ParallelSource final : public RowSource {
   }
 
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
-    if (ready_.empty() && source_->lines() >= serial_until_) ParseAhead();
+    if (ready_.empty() && source_->lines() >= serial_until_ && !source_->RowText().empty())
+      ParseAhead();
     if (ready_.empty()) {
       last_ = {};
       if (part_bytes_ > kMinPartBytes && source_->input().text().size() < kMinPartBytes)
@@ -93,25 +104,24 @@ class ParallelSource final : public RowSource {
  private:
   // Runs on any thread.
   absl::Status Parse(TextPart& part) const {
-    bool warned = false;
-    SourceOptions options = options_;
-    options.warn = Warnings([&warned](const std::string&) { warned = true; });
-    const auto fork =
-        source_->Fork(TextInput::Stalled(source_->input().name(), part.text), options);
+    part.options = options_;
+    part.options.warn = Warnings([&part](const std::string&) { part.warned = true; });
+    const auto& fork = part.fork =
+        source_->Fork(TextInput::Stalled(source_->input().name(), part.text), part.options);
     for (int64_t bytes = 0; bytes < kMaxParsedPartBytes && source_->AgreesWith(*fork);) {
       SKEP_ASSIGN_OR_RETURN(format::BatchPtr rows, fork->Next(batch_rows_));
       if (rows == nullptr || rows->num_rows() == 0) break;
       bytes += arrow::util::TotalBufferSize(*rows);
       part.batches.push_back({std::move(rows), fork->Places(), fork->GivenColumns()});
     }
-    part.lines = fork->lines();
-    part.parsed = !warned && fork->input().text().empty() && source_->AgreesWith(*fork);
+    part.parsed = !part.warned && fork->input().text().empty() && source_->AgreesWith(*fork) &&
+                  source_->survey() == fork->survey();
     return part.parsed ? absl::OkStatus() : absl::CancelledError();
   }
 
   void ParseAhead() {
     source_->input().FillAhead((kPartsAtOnce + 1) * part_bytes_);
-    std::vector<TextPart> parts = CutAtLineBreaks(source_->input().text(), part_bytes_);
+    std::vector<TextPart> parts = CutAtLineBreaks(source_->RowText(), part_bytes_);
     const TaskRunner runner{AvailableCores(), absl::OkStatus};
     const bool all_parsed =
         runner.Run(parts.size(), [&](const auto& task) { return Parse(parts[task.index]); }).ok();
@@ -121,7 +131,7 @@ class ParallelSource final : public RowSource {
         for (int64_t& line : batch.places.numbers) line += source_->lines();
         ready_.push_back(std::move(batch));
       }
-      source_->Skip(part.text.size(), part.lines);
+      source_->Absorb(*part.fork, part.text.size());
     }
     serial_batches_ = all_parsed ? 0 : std::min(2 * serial_batches_ + 1, kMaxSerialBatches);
     serial_until_ = source_->lines() + serial_batches_ * format::kReadBatchRows;

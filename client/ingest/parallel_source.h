@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "client/ingest/row_source.h"
+#include "storage/base/status_macros.h"
 
 namespace skep::ingest {
 
@@ -11,10 +13,12 @@ namespace skep::ingest {
 class TextSource : public RowSource {
  public:
   virtual TextInput& input() = 0;
+  // The part of the input's text that a copy may get.
+  virtual std::string_view RowText() { return input().text(); }
   // How many have been consumed.
   virtual int64_t lines() const = 0;
-  // Consumes text that a copy has parsed.
-  virtual void Skip(size_t bytes, int64_t lines) = 0;
+  // Consumes the `bytes` of text that `fork` has parsed.
+  virtual void Absorb(const TextSource& fork, size_t bytes) = 0;
 
   // After Start: a source that reads `input` as this one would if it came next, and counts its
   // lines from the first. `options` must outlive it. Thread-safe.
@@ -22,6 +26,17 @@ class TextSource : public RowSource {
                                            const SourceOptions& options) const = 0;
   // Whether `fork` has learned nothing that bears on later lines.
   virtual bool AgreesWith(const TextSource& fork) const = 0;
+
+  // Only begins it. From then on Next adds the values to `survey()`, and returns no columns.
+  absl::Status Survey(FieldEvidence& table) final {
+    survey_ = table;
+    SKEP_ASSIGN_OR_RETURN(const std::vector<Column> columns, table.Columns());
+    return Start({.columns = columns, .data_columns = columns.size()});
+  }
+  const std::optional<FieldEvidence>& survey() const { return survey_; }
+
+ protected:
+  std::optional<FieldEvidence> survey_;
 };
 
 // Returns the rows, errors and warnings of `source`, but parses on all cores. The text is cut at

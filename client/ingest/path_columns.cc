@@ -33,12 +33,14 @@ std::vector<std::string> InferPathColumns(const std::vector<InputPath>& paths,
     if (first.below || !in_file) keys.push_back(first.key);
     const bool partitions = chosen.empty() || std::ranges::count(chosen, first.key, AsciiLower) > 0;
     if (in_file || (!first.below && !partitions)) continue;
-    std::vector<std::string_view> texts;
+    ValueEvidence values;
+    values.Impose(DecimalMark::kPoint);
     for (const InputPath& path : paths) {
       const auto value = std::ranges::find(path.values, first.key, &PathValue::key);
-      if (value != path.values.end()) texts.emplace_back(value->value);
+      if (value != path.values.end() && !IsNullValue(value->value, PathOptions().null_text))
+        values.Add(value->value);
     }
-    HiveType type = ValueParser(PathOptions()).InferType(texts);
+    HiveType type = values.Type();
     // 1.10 and 1.1 are two directories.
     if (type.kind == TypeKind::kDouble || type.kind == TypeKind::kDecimal)
       type = {.kind = TypeKind::kString};

@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include <fmt/format.h>
-
-#include "storage/base/charset.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 
@@ -83,8 +80,8 @@ absl::StatusOr<Target> TargetOf(const client::TableDescription& table) {
 
 absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
                                                          const std::string& path,
+                                                         std::unique_ptr<TextInput> input,
                                                          const SourceOptions& options) {
-  SKEP_ASSIGN_OR_RETURN(auto input, TextInput::Open(path, options.encoding));
   SKEP_RETURN_IF_ERROR(input->FillSample(4096, 1));
   const std::string_view head = input->text().substr(0, 4096);
   const FileFormat binary = BinaryFormatOf(options.format, head);
@@ -99,13 +96,10 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
     return InputError(input->name(), "is a spreadsheet or a zip archive; save it as CSV");
   }
   if (LooksBinary(head)) {
-    const char* const utf16 = DetectUtf16(head);
-    return InputError(
-        input->name(),
-        fmt::format("is not text, Parquet, ORC or Avro. If its compression is not gzip, bzip2, "
-                    "zstd, xz or lz4, decompress it; for UTF-16 give --encoding {}. From SQL "
-                    "Server, export with bcp -c",
-                    utf16 != nullptr ? utf16 : "UTF-16LE or UTF-16BE"));
+    return InputError(input->name(),
+                      "is not UTF-8 text, Parquet, ORC or Avro. For other text give --encoding, "
+                      "such as UTF-16LE. If its compression is not gzip, bzip2, "
+                      "zstd, xz or lz4, decompress it. From SQL Server, export with bcp -c");
   }
   const bool delimited = !options.header && head.find_first_of("\t\x01") < head.find('\n');
   if (options.format == InputFormat::kJsonLines ||

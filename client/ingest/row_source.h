@@ -8,13 +8,14 @@
 
 #include <absl/status/statusor.h>
 
+#include "client/ingest/reading/column_types.h"
 #include "client/ingest/source_options.h"
 #include "client/ingest/text_input.h"
 #include "storage/format/data_format.h"
 
 namespace skep::ingest {
 
-// How much of a text input decides its column types, and how much its conventions.
+// How much of a stream decides its column types, and how much of any text its conventions.
 inline constexpr size_t kInferenceSampleBytes = 16 << 20;
 inline constexpr size_t kConventionSampleBytes = 1 << 20;
 // Rows times fields. A field that the input leaves out takes memory too.
@@ -31,6 +32,10 @@ struct Target {
   bool merging = false;
   std::vector<int> defaulted = {};  // the data columns that have a DEFAULT, ascending
   std::vector<int> supplied = {};   // the columns that the input's path has values for
+  // For a new table: its fields in the order of the input, and each column's conventions.
+  std::vector<std::string> fields = {};
+  std::vector<Convention> conventions = {};
+  bool keeps_spellings = false;  // the types may have been inferred from other rows
 
   bool IsSupplied(size_t column) const {
     return std::ranges::count(supplied, static_cast<int>(column)) > 0;
@@ -56,10 +61,8 @@ class RowSource {
  public:
   virtual ~RowSource() = default;
 
-  // May be called before Start.
-  virtual absl::StatusOr<std::vector<Column>> InferColumns() = 0;
-  // After InferColumns, even if it failed: true for text that is empty or has only a header.
-  virtual bool IsEmptyText() const { return false; }
+  // Adds all that the input shows about its columns to `table`. This is called in place of Start.
+  virtual absl::Status Survey(FieldEvidence& table) = 0;
   virtual absl::Status Start(const Target& target) = 0;
 
   // At most `max_rows` rows with all of the target's columns; nullptr at the end. A batch is empty
@@ -77,9 +80,10 @@ class RowSource {
   virtual int64_t bytes_read() const = 0;
 };
 
-// The path "-" is standard input. `fs` and `options` must outlive the source.
+// `input` is at the start of `path`. `fs` and `options` must outlive the source.
 absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
                                                          const std::string& path,
+                                                         std::unique_ptr<TextInput> input,
                                                          const SourceOptions& options);
 
 // The implementations that OpenRowSource chooses from. A `delimiter` of 0 is detected.

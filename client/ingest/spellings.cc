@@ -132,7 +132,7 @@ std::optional<WallTime> ParseSpelledTime(std::string_view text,
 }
 
 bool IsRoundedWholeNumber(std::string_view text) {
-  if (!EndsWithExponent(text) || absl::ascii_toupper(text[text.size() - 4]) != 'E') return false;
+  if (!EndsWithExponent(text) || text[text.size() - 4] != 'E') return false;
   const std::string_view digits = text.substr(0, text.size() - 4);
   const int64_t exponent = ParseInt64(text.substr(text.size() - 2)).value_or(0);
   return exponent >= 11 && digits.find_first_not_of("-0123456789.,") == std::string_view::npos &&

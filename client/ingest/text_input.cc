@@ -53,6 +53,19 @@ std::unique_ptr<TextInput> TextInput::Stalled(std::string name, std::string_view
   return input;
 }
 
+absl::StatusOr<std::unique_ptr<TextInput>> TextInput::Reread(const std::string& path,
+                                                             size_t bytes) {
+  if (regular_) return Open(path, encoding_);
+  SKEP_RETURN_IF_ERROR(FillSample(1, 1));
+  SKEP_RETURN_IF_ERROR(FillSample(bytes, TrimBlanks(text()).starts_with('{') ? 1 : 2));
+  while (!at_end_ && !full() && text().find('\n') == std::string_view::npos)
+    SKEP_RETURN_IF_ERROR(Fill().status());
+  std::unique_ptr<TextInput> copy =
+      Stalled(name_, full() ? text() : text().substr(0, text().find_last_of("\r\n") + 1));
+  copy->at_end_ = true;
+  return copy;
+}
+
 TextInput::~TextInput() {
   if (converter_ != nullptr) iconv_close(converter_);
 }

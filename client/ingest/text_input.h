@@ -29,6 +29,8 @@ class TextInput {
                                                          const std::string& encoding);
   // Behaves like a pipe that has brought `text` and stays open.
   static std::unique_ptr<TextInput> Stalled(std::string name, std::string_view text);
+  // Another input with the same beginning. For a pipe, it has the complete lines of FillSample.
+  absl::StatusOr<std::unique_ptr<TextInput>> Reread(const std::string& path, size_t bytes);
   ~TextInput();
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
@@ -36,6 +38,8 @@ class TextInput {
   const std::string& name() const { return name_; }  // for messages
   // An uncompressed file, which can be opened again by its path.
   bool is_plain_file() const { return regular_ && decompressor_ == nullptr; }
+  // Whether Reread has given all of it.
+  bool is_rereadable() const { return regular_ || at_end_; }
   int64_t bytes_read() const { return bytes_read_; }
 
   // What has been read and not consumed, but no more than the longest row and its line break. It is

@@ -22,7 +22,6 @@ void AddInputOptions(CLI::App& command, Ingest& options) {
       .add_option("--binary", options.binary, "text, hex, base64 or escaped, for binary columns")
       ->type_name("ENCODING")
       ->transform(CLI::IsMember({"text", "hex", "base64", "escaped"}, CLI::ignore_case));
-  command.add_flag("--keep-blank-rows", options.keep_blank_rows, "they are rows of NULLs");
   command
       .add_option_function<std::string>(
           "--null",
@@ -39,6 +38,21 @@ void AddInputOptions(CLI::App& command, Ingest& options) {
       ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
   command.add_flag(
       "--ignore-extra-columns", options.ignore_extra_columns, "drop columns that the table lacks");
+}
+
+void AddRowOptions(CLI::App& command, Ingest& options) {
+  command.add_option("--header-rows", options.header_rows, "1, or more to skip units below it")
+      ->type_name("N")
+      ->check(CLI::Range(1, 20))
+      ->excludes("--no-header");
+  command.add_option("--skip-footer", options.skip_footer, "skip each file's last rows, as totals")
+      ->type_name("N")
+      ->check(CLI::Range(0, 1000));
+  command.add_flag(
+      "--keep-all-rows", options.keep_all_rows, "what looks like totals, units or a header is data");
+  command.add_flag("--keep-blank-rows", options.keep_blank_rows, "they are rows of NULLs");
+  command.add_flag("--skip-blank-rows", options.skip_blank_rows, "they are not data")
+      ->excludes("--keep-blank-rows");
 }
 
 std::string CheckSourceName(const std::string& name) {
@@ -80,6 +94,7 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
           ->group("Kafka")
           ->excludes("files", "--overwrite", "--batch-size", "--encoding")
           ->excludes("--escapes", "--keep-blank-rows", "--no-path-partitions")
+          ->excludes("--skip-blank-rows", "--keep-all-rows", "--header-rows", "--skip-footer")
           ->excludes("--when-matched", "--when-not-matched");
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command.add_option(name, value, help)->type_name(type)->needs(kafka)->group("Kafka");
@@ -172,6 +187,7 @@ void AddIngestOptions(CLI::App& command, Ingest& options) {
       ->needs("--commit-every");
   AddMergeOptions(command, options);
   AddInputOptions(command, options);
+  AddRowOptions(command, options);
   AddKafkaOptions(command, options.kafka);
 }
 

@@ -47,6 +47,11 @@ struct InputOptions {
   bool keep_blank_rows = false;
   // In CSV and TSV, an empty field and \N are null even within quotes, as up to release 0.3.0.
   bool empty_as_null = false;
+  bool skip_blank_rows = false;
+  // Rows that look like totals, units, a repeated header or a rule of dashes are data.
+  bool keep_all_rows = false;
+  int32_t header_rows = 0;  // those after the first, such as units, are skipped; 0: detect
+  int32_t skip_footer = 0;  // rows at the end of each input
 };
 
 struct IngestProgress {

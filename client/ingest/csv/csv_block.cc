@@ -22,7 +22,9 @@ class CsvSplitter {
       : layout_(layout),
         delimiter_(layout.parse.delimiter),
         escapes_(layout.escapes),
-        quoting_(layout.parse.quoting && (escapes_ != Escapes::kAll || delimiter_ != '\t')),
+        doubts_quotes_(layout.parse.quoting && escapes_ == Escapes::kDetect && !layout.has_quotes),
+        quoting_(layout.parse.quoting && !doubts_quotes_ &&
+                 (escapes_ != Escapes::kAll || delimiter_ != '\t')),
         begin_(text.data()),
         end_(begin_ + text.size()),
         at_(begin_) {
@@ -30,8 +32,7 @@ class CsvSplitter {
     ends_field_[uint8_t{'\n'}] = true;
     ends_field_[uint8_t{'\r'}] = escapes_ != Escapes::kAll || !layout.bare_line_feeds;
     std::ranges::copy(ends_field_, special_);
-    special_[uint8_t{'\\'}] |=
-        escapes_ == Escapes::kAll || (escapes_ == Escapes::kDetect && delimiter_ == '\t');
+    special_[uint8_t{'\\'}] |= escapes_ == Escapes::kAll || escapes_ == Escapes::kDetect;
   }
 
   CsvBlock Split(int64_t max_rows) {
@@ -47,7 +48,6 @@ class CsvSplitter {
       }
       width = block_.fields.size() - before;
       block_.starts.push_back(std::exchange(block_.bytes, at_ - begin_));
-      block_.has_quotes |= row_has_quotes_;
       if (++block_.rows == 1) Reserve(max_rows);
     }
     return std::move(block_);
@@ -92,7 +92,6 @@ class CsvSplitter {
   }
 
   bool ReadRow() {
-    row_has_quotes_ = false;
     for (int32_t count = 0; count < kMaxCsvFields; ++count) {
       while (layout_.padded && at_ < end_ && *at_ == ' ' && delimiter_ != ' ') ++at_;
       if (at_ == end_ || !(quoting_ && *at_ == '"' ? ReadQuoted() : ReadBare())) return false;
@@ -134,6 +133,7 @@ class CsvSplitter {
     // Where an empty field is null, this is the only way to write the empty string.
     const bool empty = to - at_ == 2 && at_[0] == '"' && at_[1] == '"' && layout_.parse.quoting &&
                        !layout_.marks_nulls;
+    if (doubts_quotes_ && *at_ == '"' && !empty) return Stop(CsvStop::kUndecided);
     Add(at_, empty ? at_ : to, empty ? FieldForm::kQuoted : FieldForm::kBare);
     if (layout_.padded) block_.fields.back() = TrimBlanks(block_.fields.back());
     at_ = to;
@@ -184,13 +184,10 @@ class CsvSplitter {
     } else if (!ReadDoubledQuotes()) {
       return false;
     }
-    row_has_quotes_ |= !block_.fields.back().empty();
     ++at_;
     while (at_ < end_ && *at_ == ' ' && delimiter_ != ' ' && delimiter_ != '\t') ++at_;
     if (at_ == end_) return false;
-    if (EndsField(*at_)) return true;
-    const bool may_be_text = escapes_ == Escapes::kDetect && delimiter_ == '\t';
-    return Stop(may_be_text ? CsvStop::kUndecided : CsvStop::kAfterQuote);
+    return EndsField(*at_) || Stop(CsvStop::kAfterQuote);
   }
 
   // Up to the closing quote.
@@ -218,6 +215,7 @@ class CsvSplitter {
   const CsvLayout& layout_;
   const char delimiter_;
   const Escapes escapes_;
+  const bool doubts_quotes_;
   const bool quoting_;
   const char* const begin_;
   const char* const end_;
@@ -225,7 +223,6 @@ class CsvSplitter {
   char* out_ = nullptr;
   bool ends_field_[256] = {};
   bool special_[256] = {};  // ends a bare field, or may begin an escape
-  bool row_has_quotes_ = false;
   CsvBlock block_;
 };
 
@@ -233,6 +230,19 @@ class CsvSplitter {
 
 CsvBlock SplitCsv(std::string_view text, const CsvLayout& layout, int64_t max_rows) {
   return CsvSplitter(text, layout).Split(max_rows);
+}
+
+std::vector<CsvBlock> SplitBlocks(std::string_view text, const CsvLayout& layout) {
+  constexpr size_t kMaxBlocks = 1000, kBlockRows = 1024, kBytes = 1 << 20;
+  std::vector<CsvBlock> blocks;
+  for (size_t bytes = 0; bytes < kBytes && blocks.size() < kMaxBlocks;) {
+    // Only the first row may be of any length, because a block may allocate as much as its text.
+    const CsvBlock& block = blocks.emplace_back(
+        SplitCsv(text.substr(bytes, bytes == 0 ? text.size() : kBytes), layout, kBlockRows));
+    if (block.bytes == 0) break;
+    bytes += block.bytes;
+  }
+  return blocks;
 }
 
 }  // namespace skep::ingest

@@ -4,53 +4,42 @@
 #include <arrow/api.h>
 #include <arrow/util/utf8.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "client/ingest/column_names.h"
-#include "client/ingest/csv/csv_block.h"
-#include "client/ingest/csv/csv_doubts.h"
-#include "client/ingest/csv/csv_escapes.h"
-#include "client/ingest/csv/csv_header.h"
 #include "client/ingest/csv/query_output.h"
 #include "client/ingest/parallel_source.h"
+#include "client/ingest/reading/row_filter.h"
 #include "client/ingest/value_parser.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
-#include "storage/format/value_text.h"
 #include "storage/model/errors.h"
+#include "storage/model/table.h"
 
 namespace skep::ingest {
 namespace {
 
-bool IsBlankField(std::string_view field) {
-  return std::ranges::all_of(field, [](char c) { return c == ' ' || c == '\t'; });
-}
+constexpr char kNotUtf8[] = "not valid UTF-8; give --encoding, for example windows-1252";
 
-// The spellings of null in the rows that have a value.
-struct NullSpellings {
-  bool empty = false;
-  bool marker = false;
-};
-
-NullSpellings NullSpellingsIn(const std::vector<CsvBlock>& blocks) {
-  NullSpellings found;
-  for (const CsvBlock& block : blocks) {
-    for (size_t row = 0; row < block.rows; ++row) {
-      const Fields fields = block.Row(row);
-      if (std::ranges::all_of(fields.subspan(1), IsBlankField) &&
-          (fields[0].empty() || fields[0] == kNullMarker)) {
-        continue;
-      }
-      for (size_t i = 0; i < fields.size(); ++i) {
-        if (block.Forms(row)[i] != FieldForm::kBare) continue;
-        found.empty |= fields[i].empty();
-        found.marker |= fields[i] == kNullMarker;
-      }
-    }
+std::string DescribeStop(CsvStop stop, Escapes escapes) {
+  if (stop == CsvStop::kTooWide) {
+    return fmt::format("the row has more than {} fields; check the delimiter and the line breaks",
+                       kMaxCsvFields);
   }
-  return found;
+  if (stop == CsvStop::kBadEscape)
+    return "a backslash begins no known escape; if backslashes are ordinary text, give --escapes "
+           "none";
+  if (stop == CsvStop::kNone && escapes == Escapes::kAll)
+    return "the input ends within a quote or an escape; if backslashes are ordinary text, give "
+           "--escapes none";
+  if (stop != CsvStop::kAfterQuote)
+    return "a quote is not closed; if quotes are ordinary text, give --no-quoting";
+  const bool escaped = escapes == Escapes::kQuoted || escapes == Escapes::kAll;
+  return fmt::format(
+      "text follows a closing quote; if quotes are ordinary text, give --no-quoting, and if they "
+      "are {}",
+      escaped ? "doubled, --escapes none" : R"(written \", --escapes quoted)");
 }
 
 class CsvSource final : public TextSource {
@@ -60,96 +49,41 @@ class CsvSource final : public TextSource {
     values_.SetBinaryEncoding(options.binary, input_->name());
   }
 
-  absl::StatusOr<std::vector<Column>> InferColumns() override {
-    SKEP_RETURN_IF_ERROR(input_->FillSample(kInferenceSampleBytes, 2));
-    if (options_.header) SKEP_RETURN_IF_ERROR(CheckHeaderIsNoJson(*input_));
-    SKEP_RETURN_IF_ERROR(ReadHeader({}));
-    // With one column, an empty line may be a row.
-    const char* const no_rows = layout_ && layout_->parse.ignore_empty_lines ? "\r\n" : "";
-    empty_ =
-        input_->at_end() && input_->text().find_first_not_of(no_rows) == std::string_view::npos;
-    if (!layout_) return InputError(input_->name(), "is empty, so there are no columns to infer");
-    const std::vector<CsvBlock> sample = ParseSample();
-    std::vector<Column> columns;
-    bool has_names = false;
-    for (size_t i = 0; i < layout_->first_row.size(); ++i) {
-      const std::string name =
-          options_.header ? NormalizeColumnName(layout_->first_row[i]) : fmt::format("c{}", i + 1);
-      if (options_.header && name.find_first_not_of("0123456789_") == std::string::npos) {
-        if (name.empty()) continue;
-        return InputError(cursor_.Line(header_line_),
-                          format::QuotedValue(layout_->first_row[i]) +
-                              " looks like a value, not a column name; rename it, or give "
-                              "--no-header if the input has no header");
-      }
-      columns.push_back({.name = name, .type = values_.InferType(ValuesOf(sample, i))});
-      has_names |= IsUnlikeValues(layout_->first_row[i], columns.back().type);
-    }
-    if (options_.header && !empty_) WarnOfHeader(cursor_, *layout_, header_line_, has_names);
-    return columns;
-  }
-
-  bool IsEmptyText() const override { return empty_; }
-
   absl::Status Start(const Target& target) override {
     target_ = target;
-    rows_.emplace(target.columns);
+    rows_.emplace(survey_ ? std::vector<Column>() : target.columns);
     SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
-    if (!layout_) SKEP_RETURN_IF_ERROR(ReadHeader(ExpectedColumns()));
-    if (!layout_) return absl::OkStatus();
-    if (options_.header) {
-      const std::vector<std::string> names = NamesInHeader(layout_->first_row, target.columns);
-      SKEP_ASSIGN_OR_RETURN(targets_,
-                            MatchColumns(cursor_.Line(header_line_), names, target, options_));
-      WarnOfPrefixes(names);
-    } else {
-      MatchByPosition();
-    }
-    for (size_t i = 0; i < targets_.size(); ++i) {
-      if (!options_.header || !IsBlankField(layout_->first_row[i])) required_fields_ = i + 1;
-    }
-    const std::vector<CsvBlock> sample = ParseSample();
-    DecideNulls(NullSpellingsIn(sample));
-    std::vector<bool> typed(targets_.size());
-    for (size_t i = 0; i < targets_.size(); ++i) {
-      if (!targets_[i]) continue;
-      const HiveType& type = target.columns[*targets_[i]].type;
-      for (const std::string_view value : ValuesOf(sample, i)) values_.Observe(value, type);
-      typed[i] = !IsTextType(type);
-    }
-    doubts_ = CsvDoubts(*layout_, options_, sample, typed);
-    return layout_->hive_text ? SetUpHiveText() : absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(const bool has_text, ReadLayout());
+    if (!has_text) return absl::OkStatus();
+    if (survey_ && survey_->fields.empty()) SKEP_RETURN_IF_ERROR(NameColumns());
+    SKEP_RETURN_IF_ERROR(MatchFields());
+    Consume(reading_.rows_begin);
+    if (reading_.parse.delimiter == ';') values_.DoubtDecimalPoint();
+    ObserveSample();
+    return reading_.is_hive_text() ? SetUpHiveText() : absl::OkStatus();
   }
 
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
     lines_.clear();
-    if (!layout_) return nullptr;
-    while (std::ssize(lines_) < max_rows) {
-      const CsvBlock block = SplitCsv(RowText(), *layout_, max_rows - std::ssize(lines_));
+    if (!filter_) return nullptr;
+    while (true) {
+      const std::string_view text = RowText();
+      const bool is_due = std::ssize(lines_) == max_rows;
+      // Whether the last row holds totals is known only when the input ends or goes on.
+      if (is_due && (totals_.ok() || !text.empty())) break;
+      const CsvBlock block = SplitCsv(text, reading_, max_rows - std::ssize(lines_));
       if (block.bytes > 0) {
         SKEP_RETURN_IF_ERROR(AppendBlock(block));
         continue;
       }
-      if (!lines_.empty()) break;
-      if (block.stop == CsvStop::kUndecided) {
-        SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 0));
-        SKEP_RETURN_IF_ERROR(DecideEscapes());
-        if (layout_->escapes != Escapes::kDetect) continue;
-      } else if (block.stop != CsvStop::kNone) {
-        return InputError(cursor_.NextRowLine(), DescribeStop(block.stop, layout_->escapes));
+      if (!lines_.empty() && (totals_.ok() || !text.empty())) break;
+      if (input_->at_end() && text.empty()) {
+        SKEP_RETURN_IF_ERROR(totals_);
+        SKEP_RETURN_IF_ERROR(CheckCommas());
+        return nullptr;
       }
-      if (input_->full()) return cursor_.LongRow("row", kMaxRowBytes);
-      if (input_->at_end()) {
-        if (TrimBlanks(RowText()).empty()) return nullptr;
-        return InputError(
-            cursor_.Line(cursor_.line()),
-            layout_->escapes == Escapes::kAll
-                ? "the input ends within a quote or an escape; if backslashes are ordinary text, "
-                  "give --escapes none"
-                : "a quote is not closed; if quotes are ordinary text, give --no-quoting");
-      }
-      SKEP_ASSIGN_OR_RETURN(const bool arrived, input_->Fill());
-      if (!arrived) break;
+      SKEP_ASSIGN_OR_RETURN(const bool goes_on, GetPast(block.stop));
+      if (!goes_on) break;
     }
     return rows_->Finish(std::ssize(lines_));
   }
@@ -166,56 +100,257 @@ class CsvSource final : public TextSource {
   int64_t bytes_read() const override { return input_->bytes_read(); }
 
   TextInput& input() override { return *input_; }
-  int64_t lines() const override { return cursor_.line() - 1; }
-  void Skip(size_t bytes, int64_t lines) override { cursor_.Skip(bytes, lines); }
+  std::string_view RowText() override {
+    return filter_ && !is_fork_ ? filter_->WithoutFooter(input_->text(), input_->at_end())
+                                : input_->text();
+  }
+  int64_t lines() const override { return line_ - 1; }
+  void Absorb(const TextSource& fork, size_t bytes) override {
+    filter_->Absorb(*static_cast<const CsvSource&>(fork).filter_);
+    line_ += fork.lines();
+    input_->Consume(bytes);
+  }
 
   std::unique_ptr<TextSource> Fork(std::unique_ptr<TextInput> input,
                                    const SourceOptions& options) const override {
     auto fork = std::make_unique<CsvSource>(std::move(input), delimiter_, options);
+    fork->is_fork_ = true;
     fork->values_.ContinueFrom(values_);
+    fork->survey_ = survey_;
     fork->target_ = target_;
-    fork->layout_ = layout_;
+    fork->reading_ = reading_;
+    fork->nulls_.emplace(*nulls_);
+    fork->filter_.emplace(filter_->Fork(fork->reading_));
     fork->targets_ = targets_;
     fork->required_fields_ = required_fields_;
-    fork->unseen_escapes_ = unseen_escapes_;
-    fork->rows_.emplace(target_.columns);
-    fork->cursor_.ContinueFrom(cursor_);
-    fork->doubts_ = doubts_;
+    fork->rows_.emplace(survey_ ? std::vector<Column>() : target_.columns);
     return fork;
   }
 
   bool AgreesWith(const TextSource& fork) const override {
     const auto& other = static_cast<const CsvSource&>(fork);
-    return layout_ && other.layout_ && !ended_ && !other.ended_ &&
-           values_.AgreesWith(other.values_) && layout_->escapes == other.layout_->escapes &&
-           layout_->has_quotes == other.layout_->has_quotes;
+    return values_.AgreesWith(other.values_) && nulls_->AgreesWith(*other.nulls_);
   }
 
  private:
-  bool has_tabs() const { return layout_->parse.delimiter == '\t'; }
+  TextSample Sample(std::string_view text) const {
+    return {input_->name(), text, line_, input_->at_end(), options_};
+  }
+  std::string NextPlace() const { return Sample(input_->text()).Place(0); }
+  std::string Line(int64_t line) const { return fmt::format("{}, line {}", input_->name(), line); }
 
-  std::string_view RowText() const {
-    return layout_->counts_rows ? WithoutRowCount(input_->text(), input_->at_end())
-                                : input_->text();
+  void Consume(size_t bytes) {
+    const std::string_view text = input_->text().substr(0, bytes);
+    for (size_t at = 0; (at = text.find(reading_.newline, at)) != std::string_view::npos; ++at)
+      ++line_;
+    input_->Consume(bytes);
   }
 
-  // Whether a field of the first row cannot be a value of its column.
-  bool IsUnlikeValues(std::string_view field, const HiveType& type) const {
-    return !IsTextType(type) && !IsWordForNull(field) && field != kNullMarker &&
-           IsTextType(ValueParser(options_).InferType({&field, 1}));
+  absl::Status LongRow(std::string_view what, size_t limit) const {
+    return InputError(
+        NextPlace(),
+        fmt::format("the {} is longer than the limit of {} MiB; look for missing line breaks{}",
+                    what,
+                    limit >> 20,
+                    options_.quoting ? " or a quote that is not closed, and give --no-quoting if "
+                                       "quotes are ordinary text"
+                                     : ""));
   }
 
-  void WarnOfPrefixes(const std::vector<std::string>& names) {
+  // Reads more, or decides the escapes. Returns false if there is nothing to do for now.
+  absl::StatusOr<bool> GetPast(CsvStop stop) {
+    if (is_fork_) return false;
+    if (stop == CsvStop::kUndecided) {
+      SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 0));
+      SKEP_ASSIGN_OR_RETURN(const bool decided, ChooseEscapes(Sample(RowText()), reading_));
+      if (decided) return true;
+    }
+    if (input_->at_end() || (stop != CsvStop::kNone && stop != CsvStop::kUndecided))
+      return InputError(NextPlace(), DescribeStop(stop, reading_.escapes));
+    if (input_->full()) return LongRow("row", kMaxRowBytes);
+    return input_->Fill();
+  }
+
+  // Without a header, the columns of a row of `width` fields. It may lack those of its directory.
+  std::vector<size_t> Positions(size_t width) const {
+    std::vector<size_t> positions;
+    for (const auto& column : FindColumnsByName(target_.columns, target_.fields))
+      positions.push_back(column.value_or(0));
+    const size_t count = target_.fixed_partition ? target_.data_columns : target_.columns.size();
+    for (size_t i = 0; i < count && target_.fields.empty(); ++i) {
+      if (width >= count || !target_.IsSupplied(i)) positions.push_back(i);
+    }
+    return positions;
+  }
+
+  // Consumes what comes before the first line that is not blank, however much that is.
+  absl::Status SkipBlankLines() {
+    while (true) {
+      const std::string_view text = input_->text();
+      const size_t filled = text.find_first_not_of(" \t\r\n");
+      Consume(text.substr(0, filled).rfind('\n') + 1);
+      if (filled != std::string_view::npos || input_->at_end()) return absl::OkStatus();
+      if (input_->full()) return LongRow("row", kMaxRowBytes);
+      SKEP_RETURN_IF_ERROR(input_->Fill().status());
+    }
+  }
+
+  // Returns false if the input is empty.
+  absl::StatusOr<bool> ReadLayout() {
+    constexpr int64_t kHeaderLines = 20;
+    const std::vector<size_t> positions = Positions(0);
+    const std::vector<Column> in_order =
+        Transformed(positions, [this](size_t i) { return target_.columns[i]; });
+    const bool is_blank = TrimBlanks(input_->text()).empty();
+    // With another text for NULL, each empty line of one column is an empty string.
+    const bool has_only_strings = is_blank && !options_.header && in_order.size() == 1 &&
+                                  !options_.null_text.value_or("").empty();
+    if (!has_only_strings && (options_.header || is_blank)) SKEP_RETURN_IF_ERROR(SkipBlankLines());
+    for (int64_t lines = 1; lines <= kHeaderLines; ++lines) {
+      SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes,
+                                              std::max<int64_t>(lines, options_.header_rows)));
+      SKEP_ASSIGN_OR_RETURN(std::optional<Reading> reading,
+                            ChooseLayout(Sample(has_only_strings ? "value\n" : input_->text()),
+                                         delimiter_,
+                                         target_.columns,
+                                         in_order));
+      if (reading) reading_ = *std::move(reading);
+      if (reading) return true;
+      if (input_->at_end()) break;
+    }
+    const std::string_view text = input_->text();
+    if (input_->at_end() && TrimBlanks(text).empty()) return false;
+    if (text.find_first_of("\r\n") >= kMaxLayoutRowBytes)
+      return LongRow("first row", kMaxLayoutRowBytes);
+    return InputError(
+        input_->name(),
+        "found no header that names the table's columns; the input begins with " +
+            format::QuotedValue(text.substr(0, text.find_first_of("\r\n"))) +
+            (text.starts_with('\'') ? ". From Beeline, export with --outputformat=tsv2" : "") +
+            ". If that is a header, correct its names or give --delimiter. Give --no-header if it "
+            "is a row");
+  }
+
+  // Of a new table.
+  absl::Status NameColumns() {
+    const std::string_view line = TrimBlanks(input_->text().substr(0, input_->text().find('\n')));
+    if (reading_.header && line.starts_with('[') && format::ParseJson(line, kMaxJsonValues).ok()) {
+      return InputError(input_->name(),
+                        "begins with a JSON array, which names no columns; each line must hold one "
+                        R"(object, as pandas writes with orient="records", lines=True)");
+    }
+    for (size_t i = 0; i < reading_.first_row.size(); ++i) {
+      const std::string name =
+          reading_.header ? NormalizeColumnName(reading_.first_row[i]) : fmt::format("c{}", i + 1);
+      if (!IsValidUtf8(name)) return InputError(NextPlace(), kNotUtf8);
+      if (!name.empty()) survey_->Field(name, name);
+    }
+    SKEP_ASSIGN_OR_RETURN(target_.columns, survey_->Columns());
+    target_.data_columns = target_.columns.size();
+    return absl::OkStatus();
+  }
+
+  absl::Status MatchFields() {
+    const std::vector<std::string>& cells = reading_.first_row;
+    if (!reading_.header) {
+      size_t width = cells.size();
+      // A delimiter that ends the rows begins no field for the directory's column.
+      if (target_.supplied.size() == 1 && target_.IsSupplied(width - 1) &&
+          width == target_.columns.size() && IsBlankField(cells.back()))
+        --width;
+      for (const size_t column : Positions(width)) {
+        targets_.emplace_back(column);
+        if (target_.IsSupplied(column))
+          options_.warn(fmt::format("{}: `{}` is taken from field {}, not from the directory",
+                                    NextPlace(),
+                                    target_.columns[column].name,
+                                    column + 1));
+      }
+      required_fields_ = targets_.size();
+      return absl::OkStatus();
+    }
+    const std::string place = Sample(input_->text()).Place(reading_.first_row_begin);
+    const std::string_view title = TrimBlanks(input_->text().substr(0, reading_.first_row_begin));
+    if (title.find_first_not_of(reading_.parse.delimiter) != std::string_view::npos)
+      options_.warn(fmt::format(
+          "{}: skipped what is above the header: {}", place, format::QuotedValue(title)));
+    const std::vector<std::string> names = NamesInHeader(cells, target_.columns);
+    SKEP_ASSIGN_OR_RETURN(targets_, MatchColumns(place, names, target_, options_));
     for (size_t i = 0; i < names.size(); ++i) {
+      if (!IsBlankField(cells[i])) required_fields_ = i + 1;
       const std::optional<std::string> bare = WithoutTablePrefix(names[i]);
       const auto other = bare ? FindColumnByName(target_.columns, *bare) : std::nullopt;
       if (!targets_[i] || !other || std::ranges::count(targets_, other) > 0) continue;
-      cursor_.WarnOnce(header_line_,
-                       fmt::format("{} is taken for the column `{}`; if it is `{}`, rename it",
-                                   format::QuotedValue(names[i]),
-                                   target_.columns[*targets_[i]].name,
-                                   target_.columns[*other].name));
+      options_.warn(fmt::format("{}: {} is taken for the column `{}`; if it is `{}`, rename it",
+                                place,
+                                format::QuotedValue(names[i]),
+                                target_.columns[*targets_[i]].name,
+                                target_.columns[*other].name));
     }
+    return absl::OkStatus();
+  }
+
+  // Learns from the rows that have been read so far, without consuming them.
+  void ObserveSample() {
+    const std::vector<std::string> names =
+        reading_.header
+            ? reading_.first_row
+            : Transformed(targets_, [this](const auto& i) { return target_.columns[*i].name; });
+    const std::string_view text =
+        RowFilter(reading_, options_, names, true).WithoutFooter(input_->text(), /*at_end=*/false);
+    ChooseEscapes({input_->name(), text, line_, input_->at_end(), options_}, reading_)
+        .IgnoreError();  // Next reports it
+    nulls_.emplace(reading_, options_);
+    std::vector<ValueEvidence> values(target_.columns.size());
+    std::vector<int64_t> filled(targets_.size());
+    int64_t rows = 0;
+    for (const CsvBlock& block : SplitBlocks(text, reading_)) {
+      for (size_t row = 0; row < block.rows; ++row) {
+        const Fields fields = block.Row(row);
+        if (fields.size() < required_fields_ || IsBlankRow(fields, block.Forms(row)) ||
+            std::ranges::equal(fields, names))
+          continue;
+        ++rows;
+        for (size_t i = IsNullRow(fields, block.Forms(row));
+             i < std::min(fields.size(), targets_.size());
+             ++i) {
+          filled[i] += !fields[i].empty();
+          if (!targets_[i] || survey_) continue;
+          const bool typed = !IsTextType(target_.columns[*targets_[i]].type);
+          if (nulls_->MayBeNull(fields[i])) nulls_->Observe(fields[i], block.Forms(row)[i], typed);
+          if (typed && target_.conventions.empty() && !IsNullValue(fields[i], options_.null_text))
+            values[*targets_[i]].Add(fields[i]);
+        }
+      }
+    }
+    reading_.marks_nulls = nulls_->marks_nulls();
+    values_.Start(target_, values);
+    filter_.emplace(reading_, options_, names, rows > 0 && std::ranges::count(filled, rows) > 0);
+    for (size_t i = 0; survey_ && i < survey_->fields.size(); ++i) {
+      survey_->fields[i].values.Impose(options_.decimal_mark);
+      if (reading_.parse.delimiter == ',' && options_.decimal_mark == DecimalMark::kDetect)
+        survey_->fields[i].values.TakeCommasForText();
+    }
+  }
+
+  bool IsNullRow(Fields fields, const FieldForm* forms) const {
+    return fields.size() > 1 && IsRowOfNulls(fields, forms) && !reading_.marks_nulls;
+  }
+
+  // Spreadsheets write decimal commas between tabs, and databases write lists there.
+  absl::Status CheckCommas() const {
+    if (!survey_ || options_.decimal_mark != DecimalMark::kDetect ||
+        reading_.parse.delimiter == ';' ||
+        (reading_.header && reading_.has_returns && !reading_.from_client))
+      return absl::OkStatus();
+    for (const FieldEvidence& field : survey_->fields) {
+      if (field.values.MayBeLists())
+        return InputError(input_->name(),
+                          fmt::format("values of `{}` such as 1,5 can be numbers or text; give "
+                                      "--decimal comma for 1.5, or --decimal point to keep them",
+                                      field.name));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status SetUpHiveText() {
@@ -229,272 +364,105 @@ class CsvSource final : public TextSource {
           fmt::format("column `{}` is {}; {}", column.name, column.type.ToString(), advice));
     }
     if (input_->text().find_first_of("\x02\x03") != std::string_view::npos)
-      cursor_.WarnOnce(cursor_.line(),
-                       "its arrays, maps and structs are stored as strings; " + advice);
+      options_.warn(input_->name() + ": its arrays, maps and structs are stored as strings; " +
+                    advice);
     if (options_.binary == BinaryEncoding::kDetect)
       values_.SetBinaryEncoding(BinaryEncoding::kBase64, input_->name());
     return absl::OkStatus();
   }
 
-  // Without a header, the columns of a row of `width` fields. It may lack those of its directory.
-  std::vector<size_t> Positions(size_t width) const {
-    const size_t count = target_.fixed_partition ? target_.data_columns : target_.columns.size();
-    std::vector<size_t> positions;
-    for (size_t i = 0; i < count; ++i) {
-      if (width >= count || !target_.IsSupplied(i)) positions.push_back(i);
-    }
-    return positions;
-  }
-
-  void MatchByPosition() {
-    size_t width = layout_->first_row.size();
-    // A delimiter that ends the rows begins no field for the directory's column.
-    if (target_.supplied.size() == 1 && target_.IsSupplied(width - 1) &&
-        width == target_.columns.size() && IsBlankField(layout_->first_row.back())) {
-      --width;
-    }
-    for (const size_t column : Positions(width)) {
-      targets_.emplace_back(column);
-      if (!target_.IsSupplied(column)) continue;
-      cursor_.WarnOnce(cursor_.line(),
-                       fmt::format("`{}` is taken from field {}, not from the directory",
-                                   target_.columns[column].name,
-                                   column + 1));
-    }
-  }
-
-  std::vector<Column> ExpectedColumns() const {
-    if (options_.header) return target_.columns;
-    return Transformed(Positions(0), [this](size_t i) { return target_.columns[i]; });
-  }
-
-  // Leaves them undecided until a complete row depends on them.
-  absl::Status DecideEscapes() {
-    if (layout_->escapes != Escapes::kDetect) return absl::OkStatus();
-    const std::string_view text = input_->text();
-    const EscapesGuess guess = GuessEscapes(text, *layout_, options_.header, input_->at_end());
-    if (guess.rival != Escapes::kDetect) {
-      const int64_t line =
-          cursor_.line() + std::ranges::count(text.substr(0, guess.offset), cursor_.newline());
-      if (guess.toss_up) {
-        return InputError(
-            cursor_.Line(line),
-            fmt::format("its backslashes and quotes can be read in two ways; give {}, or {}",
-                        DescribeEscapes(guess.escapes),
-                        DescribeEscapes(guess.rival)));
-      }
-      cursor_.WarnOnce(
-          line,
-          fmt::format(
-              "its backslashes and quotes can be read in two ways; assuming {}; the other is {}",
-              DescribeEscapes(guess.escapes),
-              DescribeEscapes(guess.rival)));
-    }
-    layout_->escapes = guess.escapes;
-    unseen_escapes_ = guess.escapes == Escapes::kAll && text.find('\\') == std::string_view::npos;
-    return absl::OkStatus();
-  }
-
-  void WarnOfFirstEscape(const CsvBlock& block) {
-    const auto form = std::ranges::find(block.forms, FieldForm::kEscaped);
-    if (form == block.forms.end()) return;
-    unseen_escapes_ = false;
-    const size_t start = block.starts[(form - block.forms.begin()) / block.width()];
-    cursor_.WarnOnce(
-        cursor_.line() + std::ranges::count(input_->text().substr(0, start), cursor_.newline()),
-        "backslashes are read as escapes; if they are ordinary text, give --escapes none "
-        "--no-quoting");
-  }
-
-  void DecideNulls(NullSpellings found) {
-    if (options_.empty_as_null) return;
-    if (layout_->hive_text) {
-      layout_->marks_nulls = options_.null_text != "";
-    } else if (has_tabs()) {
-      layout_->marks_nulls = options_.null_text ? *options_.null_text == kNullMarker : found.marker;
-    } else if (found.marker && found.empty && !options_.null_text) {
-      cursor_.WarnOnce(
-          cursor_.line(),
-          R"(both \N and empty fields are read as NULL; if only one is, give it to --null)");
-    }
-  }
-
-  // Rows with tabs and no header may be a database's, with nothing in them that shows it.
-  absl::Status CheckForDump(const CsvBlock& block) {
-    if (options_.header || !has_tabs() || layout_->quotes_all) return absl::OkStatus();
-    if (block.has_quotes && layout_->escapes == Escapes::kDetect) {
-      const std::string choice = fmt::format(
-          "give {}, or {}", DescribeEscapes(Escapes::kAll), DescribeEscapes(Escapes::kNone));
-      if (layout_->marks_nulls)
-        return InputError(input_->name(), "its quotes may be part of the values; " + choice);
-      cursor_.WarnOnce(header_line_, "quotes around fields are removed; " + choice);
-    }
-    return absl::OkStatus();
-  }
-
-  // Leaves `layout_` unset if the input is empty.
-  absl::Status ReadHeader(const std::vector<Column>& columns) {
-    SKEP_ASSIGN_OR_RETURN(CsvHeader header, ReadCsvHeader(cursor_, delimiter_, columns));
-    layout_ = std::move(header.layout);
-    header_line_ = header.line;
-    if (layout_ && layout_->parse.delimiter == ';') values_.DoubtDecimalPoint();
-    return absl::OkStatus();
-  }
-
-  // With one column, only its lack of quotes tells the count from a value.
-  bool IsFooter(Fields fields, const FieldForm* forms) const {
-    return fields.size() == 1 && forms[0] == FieldForm::kBare &&
-           (layout_->first_row.size() > 1 || layout_->quotes_all || layout_->counts_rows) &&
-           IsRowCount(fields[0]);
-  }
-
-  // bcp writes the empty string as a zero byte.
-  bool IsEmptyStringOfBcp(std::string_view field, FieldForm form) const {
-    return field.size() == 1 && field[0] == '\0' && form == FieldForm::kBare && !options_.header &&
-           !layout_->marks_nulls;
-  }
-
-  // The complete rows that have been read so far, without consuming them.
-  std::vector<CsvBlock> ParseSample() {
-    constexpr size_t kMaxSampleBlocks = 1000;
-    DecideEscapes().IgnoreError();  // Next reports it, after the rows before
-    std::vector<CsvBlock> blocks;
-    for (std::string_view text = RowText(); blocks.size() < kMaxSampleBlocks;) {
-      CsvBlock block = SplitCsv(text.substr(0, kConventionSampleBytes), *layout_, INT64_MAX);
-      if (block.bytes == 0) break;
-      text.remove_prefix(block.bytes);
-      blocks.push_back(std::move(block));
-    }
-    return blocks;
-  }
-
-  std::vector<std::string_view> ValuesOf(const std::vector<CsvBlock>& blocks, size_t field) const {
-    std::vector<std::string_view> values;
-    for (const CsvBlock& block : blocks) {
-      for (size_t row = 0; row < block.rows; ++row) {
-        const Fields fields = block.Row(row);
-        if (field < fields.size() && !IsFooter(fields, block.Forms(row)))
-          values.push_back(fields[field]);
-      }
-    }
-    return values;
-  }
-
   absl::Status AppendBlock(const CsvBlock& block) {
+    using Verdict = RowFilter::Verdict;
     const std::string_view text = input_->text().substr(0, block.bytes);
     const bool valid_utf8 = arrow::util::ValidateUTF8(text);
-    if (block.rows > 0) SKEP_RETURN_IF_ERROR(CheckForDump(block));
-    if (unseen_escapes_) WarnOfFirstEscape(block);
-    layout_->has_quotes |= block.has_quotes;
-    int64_t line = cursor_.line();
-    cursor_.Skip(block.bytes);
+    int64_t line = line_;
+    Consume(block.bytes);
     // Otherwise there are empty lines, or line breaks within fields.
-    const bool line_per_row = cursor_.line() - line == static_cast<int64_t>(block.rows) &&
-                              text.front() != cursor_.newline() && text.back() == cursor_.newline();
+    const bool line_per_row = line_ - line == static_cast<int64_t>(block.rows) &&
+                              text.front() != reading_.newline && text.back() == reading_.newline;
     for (size_t row = 0, at = 0; row < block.rows; ++row) {
       const size_t from = std::exchange(at, block.starts[row]);
       line += line_per_row ? int64_t{row > 0}
-                           : std::ranges::count(text.substr(from, at - from), cursor_.newline());
+                           : std::ranges::count(text.substr(from, at - from), reading_.newline);
       const Fields fields = block.Row(row);
-      const FieldForm* forms = block.Forms(row);
-      if (!std::ranges::all_of(fields, IsBlankField) || KeepsBlankRow(fields, forms, line))
-        SKEP_RETURN_IF_ERROR(AppendRow(fields, forms, line, valid_utf8));
+      const Verdict verdict = filter_->Judge(fields, block.Forms(row));
+      if (verdict == Verdict::kSkipped) continue;
+      if (verdict != Verdict::kData || !totals_.ok())
+        totals_ = verdict == Verdict::kData ? absl::OkStatus()
+                                            : RowFilter::Refuse(verdict, Line(line), fields);
+      if (verdict != Verdict::kData && verdict != Verdict::kTotalsIfLast) return totals_;
+      const absl::Status status = AppendRow(fields, block.Forms(row), line, valid_utf8);
+      if (!status.ok()) return totals_.ok() ? status : totals_;
     }
     return absl::OkStatus();
   }
 
-  // A spreadsheet saves unused rows just as a database saves a row of nulls.
-  bool KeepsBlankRow(Fields fields, const FieldForm* forms, int64_t line) {
-    if (fields.size() < required_fields_ || ended_) return false;
-    if (options_.keep_blank_rows || layout_->marks_nulls || options_.null_text == "" ||
-        std::any_of(
-            forms, forms + fields.size(), [](auto form) { return form != FieldForm::kBare; })) {
-      return true;
+  absl::Status AppendValue(std::string_view field, FieldForm form, size_t column) {
+    if (survey_) {
+      if (!IsNullValue(field, options_.null_text)) survey_->fields[column].values.Add(field);
+      return absl::OkStatus();
     }
-    cursor_.WarnOnce(
-        line,
-        "blank rows are skipped; if they hold NULLs or empty strings, give --keep-blank-rows");
-    return false;
-  }
-
-  // True for text that is a string although it is spelled like null.
-  bool IsLiteral(std::string_view field, FieldForm form) const {
-    if (form == FieldForm::kBare) return field.empty() && layout_->marks_nulls;
-    if (form == FieldForm::kQuoted && options_.empty_as_null) return false;
-    return !layout_->quotes_all && (field.empty() || field == kNullMarker);
-  }
-
-  absl::Status AppendValue(std::string_view field,
-                           FieldForm form,
-                           int64_t line,
-                           bool valid_utf8,
-                           format::ColumnBuilder& out) {
-    if (!valid_utf8 && out.type().kind != TypeKind::kBinary && !IsValidUtf8(field)) {
-      return InputError(format::QuotedValue(field),
-                        "not valid UTF-8; give --encoding, for example windows-1252");
+    format::ColumnBuilder& out = rows_->column(column);
+    const bool typed = !IsTextType(out.type());
+    if (nulls_->MayBeNull(field)) {
+      SKEP_ASSIGN_OR_RETURN(const bool is_null, nulls_->IsNull(field, form, typed));
+      if (is_null && !typed) {
+        out.AppendNull();
+        return absl::OkStatus();
+      }
+      // bcp writes the empty string as a zero byte.
+      if (field == std::string_view("\0", 1) && form == FieldForm::kBare && !reading_.header &&
+          !reading_.marks_nulls && format::IsCharacterType(out.type()))
+        field = "";
     }
-    if (doubts_.MayConcern(field, form) && IsTextType(out.type())) {
-      if (const auto warning = doubts_.Check(field, form); !warning.empty())
-        cursor_.WarnOnce(line, warning);
-    }
-    if (IsEmptyStringOfBcp(field, form) && format::IsCharacterType(out.type()))
-      return values_.AppendPrimitive("", out);
-    return IsLiteral(field, form) && IsTextType(out.type()) ? values_.AppendPrimitive(field, out)
-                                                            : values_.AppendField(field, out);
+    values_.Select(column);
+    return typed ? values_.AppendField(field, out) : values_.AppendPrimitive(field, out);
   }
 
   absl::Status WrongWidth(Fields fields, int64_t line) const {
     const bool may_be_unquoted =
-        layout_->parse.delimiter == ',' && !layout_->has_quotes && fields.size() > required_fields_;
+        reading_.parse.delimiter == ',' && !reading_.has_quotes && fields.size() > required_fields_;
     return InputError(
-        cursor_.Line(line),
-        fmt::format("{} where {} {}; the row begins with {}. Check its quotes and "
-                    "delimiters (--delimiter, --escapes), or remove it if it is not data{}",
-                    Counted(std::ssize(fields), "field"),
-                    options_.header ? "the header has" : "the table needs",
-                    required_fields_,
-                    format::QuotedValue(fields.front()),
-                    may_be_unquoted ? ". If values have commas without quotes, export with tabs, "
-                                      "as beeline --outputformat=tsv2 does"
-                                    : ""));
+        Line(line),
+        fmt::format(
+            "{} where {} {}; the row begins with {}. Check its quotes and "
+            "delimiters (--delimiter, --escapes), or remove it if it is not data (--skip-footer){}",
+            Counted(std::ssize(fields), "field"),
+            reading_.header ? "the header has" : "the table needs",
+            required_fields_,
+            format::QuotedValue(fields.front()),
+            may_be_unquoted ? ". If values have commas without quotes, export with tabs, as "
+                              "beeline --outputformat=tsv2 does"
+                            : ""));
   }
 
   absl::Status AppendRow(Fields fields, const FieldForm* forms, int64_t line, bool valid_utf8) {
-    if (ended_)
-      return InputError(cursor_.Line(line),
-                        "follows the count of rows; put each result in its own file");
-    if (IsFooter(fields, forms)) {
-      ended_ = true;
-      return absl::OkStatus();
-    }
-    if (fields.size() == 1 && fields[0].ends_with(')') && IsRowCount(fields[0]))
-      cursor_.WarnOnce(
-          line, "is read as a row; if it is sqlcmd's count of rows, export with SET NOCOUNT ON");
-    const size_t width = options_.header ? layout_->first_row.size() : targets_.size();
-    const bool may_be_wider = !options_.header && options_.ignore_extra_columns;
+    const bool may_be_wider = !reading_.header && options_.ignore_extra_columns;
     if (fields.size() < required_fields_ ||
-        (fields.size() > width && !may_be_wider &&
-         !std::ranges::all_of(fields.subspan(width), IsBlankField))) {
+        (fields.size() > targets_.size() && !may_be_wider &&
+         !std::ranges::all_of(fields.subspan(targets_.size()), IsBlankField))) {
       return WrongWidth(fields, line);
     }
+    const bool is_null_row = IsNullRow(fields, forms);
     for (size_t i = 0; i < fields.size(); ++i) {
       if (i >= targets_.size() || !targets_[i]) {
         if (IsBlankField(fields[i]) || options_.ignore_extra_columns) continue;
-        return InputError(cursor_.Line(line),
-                          fmt::format("field {} has a value but no name in the header; name it, "
-                                      "or give --ignore-extra-columns or --no-header",
+        return InputError(Line(line),
+                          fmt::format("field {} has a value but no name in the header; name it, or "
+                                      "give --ignore-extra-columns or --no-header",
                                       i + 1));
       }
-      format::ColumnBuilder& out = rows_->column(*targets_[i]);
+      const Column& column = target_.columns[*targets_[i]];
+      if (i == 0 && is_null_row) {
+        if (!survey_) rows_->column(*targets_[i]).AppendNull();
+        continue;
+      }
       const absl::Status status =
-          layout_->raw_column && fields.size() > 1 && IsTextType(out.type())
-              ? AppendValue(
-                    fmt::format("{}", fmt::join(fields, "\t")), forms[i], line, valid_utf8, out)
-              : AppendValue(fields[i], forms[i], line, valid_utf8, out);
-      if (status.ok()) continue;
-      return Annotate(
-          status,
-          fmt::format("{}, column `{}`", cursor_.Line(line), target_.columns[*targets_[i]].name));
+          valid_utf8 || column.type.kind == TypeKind::kBinary || IsValidUtf8(fields[i])
+              ? AppendValue(fields[i], forms[i], *targets_[i])
+              : InputError(format::QuotedValue(fields[i]), kNotUtf8);
+      if (!status.ok())
+        return Annotate(status, fmt::format("{}, column `{}`", Line(line), column.name));
     }
     lines_.push_back(line);
     return absl::OkStatus();
@@ -503,17 +471,16 @@ class CsvSource final : public TextSource {
   const std::unique_ptr<TextInput> input_;
   const char delimiter_;
   const SourceOptions& options_;
-  CsvCursor cursor_{*input_, options_};
   ValueParser values_;
   Target target_;
-  std::optional<CsvLayout> layout_;
+  Reading reading_;
+  std::optional<NullRule> nulls_;
+  std::optional<RowFilter> filter_;             // unset if the input is empty
   std::vector<std::optional<size_t>> targets_;  // by field
   size_t required_fields_ = 0;
-  CsvDoubts doubts_;
-  bool empty_ = false;
-  bool ended_ = false;           // by a count of rows
-  bool unseen_escapes_ = false;  // kAll was chosen for the quotes alone
-  int64_t header_line_ = 1;
+  bool is_fork_ = false;
+  int64_t line_ = 1;     // of the next byte
+  absl::Status totals_;  // the error if no row follows
   std::optional<format::BatchBuilder> rows_;
   std::vector<int64_t> lines_;  // by row of the batch
 };

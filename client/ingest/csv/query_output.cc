@@ -1,8 +1,6 @@
 #include "client/ingest/csv/query_output.h"
 
 #include <algorithm>
-#include <span>
-#include <utility>
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
@@ -22,63 +20,6 @@ bool HasPart(std::string_view text, std::string_view part) {
 
 bool IsMadeOf(std::string_view text, std::string_view characters) {
   return text.find_first_not_of(characters) == std::string_view::npos;
-}
-
-// Whether `line` is runs of dashes between `gaps`, and as long as `heading`.
-bool IsRuleBelow(std::string_view heading, std::string_view line, const std::string& gaps = "") {
-  return line.starts_with('-') && HasPart(line, "--") && IsMadeOf(line, gaps + '-') &&
-         !IsMadeOf(heading, gaps + "- \t") && std::ssize(line) >= CharacterCount(heading);
-}
-
-// One byte for each position on a screen.
-std::string ScreenCells(std::string_view line, bool expands_tabs) {
-  std::string cells;
-  for (const char c : line) {
-    if (c == '\t' && expands_tabs) {
-      cells.append(8 - cells.size() % 8, ' ');
-    } else if (!IsContinuationByte(c)) {
-      cells += c;
-    }
-  }
-  return cells;
-}
-
-// Whether `line` has the gaps of `rule` in the same places.
-bool IsAlignedWith(std::string_view rule, std::string_view line) {
-  const std::string cells = ScreenCells(line, !HasPart(rule, "\t"));
-  for (size_t i = 0; i < rule.size(); ++i) {
-    const char cell = i < cells.size() ? cells[i] : ' ';
-    if (rule[i] != '-' && cell != rule[i] && (rule[i] != '+' || cell != '|')) return false;
-  }
-  return true;
-}
-
-// `lines` are a heading, its possible rule, and rows.
-bool HasAlignedColumns(std::span<const std::string_view> lines) {
-  const std::string_view heading = lines[0], rule = lines[1];
-  const bool padded = HasPart(heading, "  ") || TrimBlanks(heading) != heading;
-  if (IsMadeOf(TrimBlanks(rule), "-") || !IsRuleBelow(heading, rule, padded ? " ,;|\t+" : " +") ||
-      !IsAlignedWith(rule, heading))
-    return false;
-  const auto rows = lines.subspan(2);
-  const auto fits = [&](std::string_view row) {
-    return IsRowCount(row) || IsAlignedWith(rule, row);
-  };
-  return IsMadeOf(rule, "- +") || 2 * std::ranges::count_if(rows, fits) >= std::ssize(rows);
-}
-
-// For one run of dashes below the first line. sqlcmd pads the heading to it. SQL*Plus begins with a
-// blank line, and keeps the rows within the rule.
-bool IsAlignedColumn(std::span<const std::string_view> lines, bool follows_blank_line) {
-  const size_t width = lines[1].size();
-  if (TrimBlanks(lines[0]) != lines[0] && ScreenCells(lines[0], true).size() == width) return true;
-  return follows_blank_line && std::ranges::all_of(lines, [&](std::string_view line) {
-           return IsRowCount(line) || std::cmp_less_equal(CharacterCount(line), width);
-         });
-}
-
-std::string_view LastLine(std::string_view text) {
-  return text.substr(text.size() < 2 ? 0 : text.rfind('\n', text.size() - 2) + 1);
 }
 
 std::string QuotedForJson(std::string_view text) {
@@ -110,17 +51,22 @@ std::optional<std::string> DescribeScreenLayout(std::string_view text,
   }
   if (!lines.empty() && lines[0].starts_with("SQL> "))
     return "has the prompts of SQL*Plus; export it with sqlplus -S and SET MARKUP CSV ON";
-  // One run of dashes may also underline a title. SQL*Plus wraps wide columns, each with its own.
-  bool aligned = lines.size() > 1 && IsRuleBelow(lines[0], lines[1]) &&
-                 ((lines.size() > 3 && IsRuleBelow(lines[2], lines[3])) ||
-                  (!delimited && IsAlignedColumn(lines, follows_blank_line)));
+  bool aligned = false;
   for (size_t i = 1; i < lines.size(); ++i) {
-    const std::string_view above = lines[i - 1];
-    if (above.starts_with("+-") && IsMadeOf(above, "+-") && lines[i].starts_with('|')) {
+    const std::string_view above = lines[i - 1], line = lines[i];
+    if (above.starts_with("+-") && IsMadeOf(above, "+-") && line.starts_with('|')) {
       return "is a table drawn for a screen; export it with beeline --outputformat=tsv2 or mysql "
              "--batch";
     }
-    aligned |= HasAlignedColumns(std::span(lines).subspan(i - 1));
+    constexpr std::string_view kRule = "- ,;|\t+";
+    if (!line.starts_with('-') || !HasPart(line, "--") || !IsMadeOf(line, kRule) ||
+        IsMadeOf(above, kRule) || std::ssize(line) < CharacterCount(above))
+      continue;
+    // A plain run of dashes may also underline a title. SQL*Plus begins with a blank line.
+    const bool padded = HasPart(above, "  ") || TrimBlanks(above) != above;
+    aligned |= HasPart(line, "- -") || HasPart(line, "-+-") ||
+               (padded && (!delimited || !IsMadeOf(line, "-"))) ||
+               (i == 1 && follows_blank_line && !delimited);
   }
   if (!aligned) return std::nullopt;
   return "has columns that are aligned for a screen; export it with SET MARKUP CSV ON in SQL*Plus, "
@@ -144,13 +90,9 @@ bool IsRowCount(std::string_view line) {
   return std::ranges::count(kEndings, line.substr(digits)) > 0;
 }
 
-std::string_view WithoutRowCount(std::string_view text, bool is_complete) {
-  std::string_view rows = is_complete ? text : text.substr(0, text.rfind('\n') + 1);
-  const bool has_count = IsRowCount(LastLine(rows));
-  if (has_count) rows.remove_suffix(LastLine(rows).size());
-  if (is_complete && !has_count) return text;
-  if (IsMadeOf(LastLine(rows), "\r\n")) rows.remove_suffix(LastLine(rows).size());
-  return rows;
+std::string_view LastLine(std::string_view text) {
+  const size_t end = text.size() - (text.ends_with("\r\n") ? 2 : std::min<size_t>(text.size(), 1));
+  return text.substr(text.substr(0, end).find_last_of("\r\n") + 1);
 }
 
 std::optional<std::string> WithoutTablePrefix(std::string_view name) {

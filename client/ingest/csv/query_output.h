@@ -22,9 +22,8 @@ bool IsUnderline(std::string_view line, const std::vector<std::string>& header, 
 // Whether `line` is like "(2 rows affected)" or "14 rows selected.".
 bool IsRowCount(std::string_view line);
 
-// `text` without its last lines, if they are a blank one and a count of rows or, unless
-// `is_complete`, may become that.
-std::string_view WithoutRowCount(std::string_view text, bool is_complete);
+// With its line break, which may also be a carriage return.
+std::string_view LastLine(std::string_view text);
 
 // The name without its table if it is TABLE.COLUMN, as Hive gives it for SELECT *.
 std::optional<std::string> WithoutTablePrefix(std::string_view name);

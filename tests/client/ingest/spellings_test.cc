@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "client/ingest/column_names.h"
-#include "client/ingest/csv/csv_layout.h"
+#include "client/ingest/reading/reading.h"
 
 namespace skep::ingest {
 namespace {
@@ -51,15 +51,16 @@ TEST(FindColumnByName, IgnoresPunctuationUnlessThatIsAmbiguous) {
   for (const auto& [name, index] : cases) EXPECT_EQ(FindColumnByName(columns, name), index) << name;
 }
 
-TEST(DetectCsvLayout, FindsTheDelimiterAndTheHeader) {
+TEST(ChooseLayout, FindsTheDelimiterAndTheHeader) {
   const std::vector<std::tuple<std::string, char, size_t>> sample_delimiter_offset = {
       {"id,name\n1,a\n", ',', 0},
       {"id;name\n1,5;a\n", ';', 0},
       {"id\tname\n1\ta,b\n", '\t', 0},
       {"Report\nid|name\n1|a\n", '|', 7}};
   for (const auto& [sample, delimiter, offset] : sample_delimiter_offset) {
-    const CsvLayout layout =
-        DetectCsvLayout(sample, 0, {{"id"}, {"name"}}, {}).value_or(CsvLayout());
+    const std::vector<Column> columns = {{"id"}, {"name"}};
+    const Reading layout =
+        ChooseLayout({"input", sample, 1, true, {}}, 0, columns, columns)->value_or(Reading());
     EXPECT_EQ(layout.first_row, (std::vector<std::string>{"id", "name"})) << sample;
     EXPECT_EQ(layout.parse.delimiter, delimiter) << sample;
     EXPECT_EQ(layout.first_row_begin, offset) << sample;

@@ -89,16 +89,23 @@ absl::Status ReadIngestInput(const std::string& path, bool json, uint8_t bits) {
        .ignore_extra_columns = (bits & kIgnoreExtra) != 0,
        .escapes = static_cast<ingest::Escapes>(choice),
        .binary = static_cast<ingest::BinaryEncoding>(choice == 0 ? 0 : choice + 1),
-       .keep_blank_rows = (bits & kMerging) != 0}};
-  SKEP_ASSIGN_OR_RETURN(auto input, ingest::TextInput::Open(path, options.encoding));
-  SKEP_RETURN_IF_ERROR(input->FillSample(4096, 1));
-  const std::unique_ptr<ingest::RowSource> source =
-      json ? ingest::MakeJsonSource(std::move(input), options)
-           : ingest::MakeCsvSource(std::move(input), 0, options);
+       .keep_blank_rows = (bits & kMerging) != 0,
+       .skip_footer = (bits & kIgnoreExtra) != 0 ? choice : 0}};
+  const auto open = [&]() -> absl::StatusOr<std::unique_ptr<ingest::RowSource>> {
+    SKEP_ASSIGN_OR_RETURN(auto input, ingest::TextInput::Open(path, options.encoding));
+    SKEP_RETURN_IF_ERROR(input->FillSample(4096, 1));
+    return json ? ingest::MakeJsonSource(std::move(input), options)
+                : ingest::MakeCsvSource(std::move(input), 0, options);
+  };
   ingest::Target target{.columns = TypedColumns(), .merging = (bits & kMerging) != 0};
   if ((bits & kInfer) != 0) {
-    SKEP_ASSIGN_OR_RETURN(target.columns, source->InferColumns());
+    ingest::FieldEvidence table;
+    SKEP_ASSIGN_OR_RETURN(const auto surveyed, open());
+    SKEP_RETURN_IF_ERROR(surveyed->Survey(table));
+    SKEP_ASSIGN_OR_RETURN(target.columns, table.Columns());
+    if (target.columns.empty()) return absl::OkStatus();
   }
+  SKEP_ASSIGN_OR_RETURN(const auto source, open());
   target.data_columns = target.columns.size();
   SKEP_RETURN_IF_ERROR(source->Start(target));
   return CheckBatches([&] { return source->Next(3); });

@@ -107,15 +107,9 @@ class Exports(DaemonTest):
             for target in [table], [self.new_name(), "--create"], [self.new_name(), "--create", "--no-header"]:
                 with self.subTest(text, target=target):
                     self.fails(option, "ingest", *target, stdin=text)
-        self.warns("for a screen", "ingest", table, self.file("\nNAME\n----------\nAnn\n"), "--delimiter", ",", "--dry-run")
-        self.warns("for a screen", "ingest", table, self.file("SQL> exit\nbye\n"), "--no-header")
+        self.fails("--header-rows 2", "ingest", table, self.file("\nNAME\n----------\nAnn\n"), "--delimiter", ",")
+        self.ctl("ingest", table, self.file("SQL> exit\nbye\n"), "--no-header")
         self.assert_rows(table, [{"name": "SQL> exit"}, {"name": "bye"}])
-
-    def test_dashes_above_rows_that_are_not_aligned_are_a_value(self):
-        self.warns("dashes", "ingest", table := self.create("id string"), self.file("id\n---\nlong value\n"))
-        self.assert_rows(table, [{"id": "---"}, {"id": "long value"}])
-        self.ctl("ingest", table := self.create("a string, b string"), stdin="a,b \n--,--\nx,y\n")
-        self.assert_rows(table, [{"a": "--", "b": "--"}, {"a": "x", "b": "y"}])
 
     def test_one_column_from_sqlcmd(self):
         raw = shlex.split(" ".join(RAW) + " --keep-blank-rows")
@@ -127,9 +121,9 @@ class Exports(DaemonTest):
                 table = self.create("name string")
                 self.ctl("ingest", table, self.file("\r\n".join(lines)), *options, *["--no-header"] * (not header))
                 self.assertEqual(sorted(self.ctl("sql", "-o", "hive", f"SELECT name FROM {table}").split("\n")[:-1]),
-                                 sorted(name for name in names if name or options))
+                                 sorted(names))
         table = self.create("s string")
-        self.warns("SET NOCOUNT ON", "ingest", table, self.file("s\n(3 rows affected)\nx\n3 rows selected.\n"))
+        self.ctl("ingest", table, self.file("s\n(3 rows affected)\nx\n3 rows selected.\n"))
         self.assertEqual(len(self.read(table)), 3)
 
     def test_headers_of_hive(self):
@@ -168,8 +162,7 @@ class Exports(DaemonTest):
     def test_the_header_of_sqlcmd_is_no_row_without_a_word(self):
         table, path = self.create("id string, name string"), self.file("cust|nm\n----|--\n1|a\n")
         self.fails("Give --no-header if it is a row", "ingest", table, path)
-        for file in path, self.file("|\n-|-\n1|a\n"):
-            self.warns("-h -1", "ingest", table, file, "--no-header")
+        self.fails("looks like a rule", "ingest", table, path, "--no-header")
 
     def test_files_that_are_stored_as_they_are_give_the_same_warnings(self):
         event = json_lines([{"data": [{"id": 1}], "id": 7, "isDdl": False, "type": "DELETE"}])
@@ -180,10 +173,10 @@ class Exports(DaemonTest):
             self.warns(warning, "sql", f"LOAD DATA LOCAL INPATH '{self.file(text)}' INTO TABLE {table}")
         self.warns("none is applied", "ingest", self.new_name(), self.file(event), "--create")
 
-    def test_the_advised_encoding_is_the_files(self):
+    def test_text_without_a_byte_order_mark_needs_its_encoding(self):
         for encoding in "UTF-16LE", "UTF-16BE":
             (path := self.home / encoding).write_text("k,s\n1,a\n", encoding)
-            self.fails(f"--encoding {encoding}.", "ingest", table := self.create("k int, s string"), path)
+            self.fails("is not UTF-8 text", "ingest", table := self.create("k int, s string"), path)
             self.ctl("ingest", table, path, "--encoding", encoding)
             self.assert_rows(table, [{"k": 1, "s": "a"}])
             self.fails("UTF-16", "sql", "-f", path)
@@ -205,21 +198,24 @@ class Exports(DaemonTest):
                                   "a": ["base64:QUI=", "base64:", "base64:Nw=="]}])
         self.fails("SET TIME ZONE", "ingest", table, stdin="z\n2024-10-27 02:30:00.0 Europe/Oslo\n")
         self.fails("as JSON", "ingest", self.create("a array<string>"), "--format=tsv", stdin="a\n[x, y]\n")
-        self.warns("base64(COLUMN)", "ingest", self.create("b binary"), self.file("b\nA\ufffd\n"), "--binary", "text")
+        self.fails("base64(COLUMN)", "ingest", self.create("b binary"), self.file("b\nA\ufffd\n"))
 
-    def test_a_rounded_id_gives_a_warning(self):
-        for kind in "bigint", "decimal(20,0)", "string":
-            self.warns("9.91214E+15", "ingest", self.create(f"id {kind}"), self.file("id\n1\n9.91214E+15\n"))
-        self.warns("last digits", "ingest", self.new_name(), self.file("id;n\n9,91214E+15;1\n"), "--create")
-        self.warns("last digits", "ingest", self.create("id bigint"), self.file('{"id": 9.91214e+15}\n'))
+    def test_a_rounded_id_is_no_number(self):
+        path = self.file("id\n1\n9.91214E+15\n")
+        for kind in "bigint", "decimal(20,0)":
+            self.fails("last digits", "ingest", self.create(f"id {kind}"), path)
+        self.warns("last digits", "ingest", table := self.new_name(), path, "--create")
+        self.assert_rows(table, [{"id": "1"}, {"id": "9.91214E+15"}])
         for kind, text in ("double", "9.91214E+15"), ("bigint", "1.5E+03"), ("bigint", "1.23456789012E+11"), ("string", "TYPE+12"):
-            self.assertNotIn("warning", self.try_ctl("ingest", self.create(f"id {kind}"), stdin=f"id\n{text}\n").stderr)
+            done = self.try_ctl("ingest", self.create(f"id {kind}"), stdin=f"id\n{text}\n")
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_ctrl_a_in_values(self):
         message = "8=FIX.4.2\x019=65\x0135=A\x01"
         self.ctl("ingest", table := self.create("k int, message string"), "--no-header", stdin=f"1,{message}\n")
         self.assert_rows(table, [{"k": 1, "message": message}])
-        self.warns("Ctrl-A", "ingest", table := self.create("message string"), "--no-header", self.file(message + "\n"))
+        self.fails("--delimiter", "ingest", table := self.create("message string"), "--no-header", stdin=message + "\n")
+        self.ctl("ingest", table, "--no-header", "--delimiter", ",", stdin=message + "\n")
         self.assert_rows(table, [{"message": message}])
 
     def test_files_of_a_table_with_a_log_are_refused(self):
@@ -261,16 +257,9 @@ class Exports(DaemonTest):
 
     def test_dashes_in_titles_and_values_are_no_screen_layout(self):
         table = self.create("a string, b string")
-        for text, value in ("Sales\n-----\na,b\nx,y\n", "y"), ("a,b\n--,--\n", "--"), ('a,b\nx,"\nk v\n-- --\n"\n', "\nk v\n-- --\n"):
+        for text, value in ("Sales\n-----\na,b\nx,y\n", "y"), ('a,b\nx,"\nk v\n-- --\n"\n', "\nk v\n-- --\n"):
             self.ctl("ingest", table, "--overwrite", stdin=text)
             self.assertEqual([row["b"] for row in self.read(table)], [value])
-
-    def test_dashes_as_wide_as_the_names_are_a_row_unless_sqlcmd_wrote_them(self):
-        table, path = self.create("a string, b string"), self.file("a|b\n-|-\nx|y\n")
-        self.warns("--null NULL", "ingest", table, path)
-        self.assert_rows(table, [{"a": "-", "b": "-"}, {"a": "x", "b": "y"}])
-        self.ctl("ingest", table, path, "--overwrite", "--null", "NULL")
-        self.assert_rows(table, [{"a": "x", "b": "y"}])
 
     def test_the_empty_fields_of_bcp_are_in_no_doubt(self):
         table = self.create("k int, s string")
@@ -280,21 +269,17 @@ class Exports(DaemonTest):
     def test_what_cannot_be_read_names_the_exporters_option(self):
         table = self.create("s string, day date")
         self.fails("--outputformat=tsv2", "ingest", table, stdin="t.s,t.day\nLee, Ann,2024-01-31\n")
-        self.fails("line 5: follows the count", "ingest", table, stdin="s,day\na,\n\n(1 row affected)\ns,day\n")
+        self.fails("line 4: 1 field", "ingest", table, stdin="s,day\na,\n\n(1 row affected)\ns,day\n")
         self.ctl("ingest", table, stdin="t.s, t.day, \na, 2024-01-31, \n")
         self.assert_rows(table, [{"s": "a", "day": "2024-01-31"}])
         oracle = self.file('"S","DAY"\n"a","17-Dec-80"\n')
         self.fails("NLS_DATE_FORMAT", "ingest", table, oracle)
-        self.warns("NLS_DATE_FORMAT", "ingest", self.new_name(), oracle, "--create")
-
-    def test_a_first_row_of_strings_may_be_no_header(self):
-        for text in "ann\toslo\nbob\trome\n", "Ann,NULL\nBob,4\n", "Ann\x01true\nBob\x01false\n":
-            self.warns("--no-header", "ingest", self.new_name(), self.file(text), "--create", "--dry-run")
+        self.warns("day string", "ingest", self.new_name(), oracle, "--create")
 
     def test_types_of_sql_server(self):
         table = self.create("b boolean, m decimal(9,4), ts timestamp, utc timestamp, x binary")
         path = self.file("1\t-.5000\t2024-01-31 10:00:00.1234567\t2024-01-31 10:00:00.0000000 +01:00\t00FF41\r\n")
-        self.warns("--binary", "ingest", table, path, "--no-header", "--dry-run")
+        self.fails("--binary hex", "ingest", table, path, "--no-header")
         self.ctl("ingest", table, path, "--no-header", "--binary", "hex")
         self.assert_rows(table, [{"b": True, "m": "-0.5", "ts": "2024-01-31 10:00:00.1234567", "utc": "2024-01-31 09:00:00", "x": "base64:AP9B"}])
 

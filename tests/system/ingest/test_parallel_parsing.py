@@ -49,11 +49,23 @@ class ParallelParsing(DaemonTest):
             self.assertIn("with the day first", error)
             self.assertIn("committed 10000 rows", error.replace(",", ""))
 
-    def test_a_warning_comes_once_with_its_line(self):
-        self.rows[8000] = self.rows[10_000] = {}
+    def test_a_warning_comes_once(self):
+        self.rows[8000]["s"], self.rows[10_000]["s"] = "9.91214E+15", "9.91215E+15"
         done = self.try_ctl("ingest", self.table(), self.file(as_csv(self.rows)))
-        self.assertEqual(done.stderr.count("blank rows are skipped"), 1)
-        self.assertIn("line 8002: blank rows", done.stderr)
+        self.assertEqual((done.returncode, done.stderr.count("last digits")), (0, 1))
+
+    def test_the_last_row_is_compared_with_the_sums_of_all_parts(self):
+        text, table = as_csv(self.rows), self.table()
+        text = "".join(f"{line[line.index(',') + 1:].split(',')[0]},{line.split(',')[0]}\n" for line in text.splitlines())
+        total = ROWS * (ROWS - 1) // 2
+        self.fails(f"line {ROWS + 2}: ", "ingest", table, self.file(f"{text}Yhteensä,{total}\n"))
+        self.ctl("ingest", table, self.file(f"{text}Total,{total}\n"), "--skip-footer", 1)
+        self.ctl("ingest", table, self.file(f"{text}Total,{total // 2}\n"))
+        self.assertEqual(self.ctl("sql", f"SELECT count(*) FROM {table}", "-o", "hive"), f"{2 * ROWS + 1}\n")
+
+    def test_a_late_spelling_of_null_does_not_change_the_reading_halfway(self):
+        self.rows[5]["s"], self.rows[9000]["k"] = "NULL", "NULL"
+        self.fails("line 9002", "ingest", self.table(), self.file(as_csv(self.rows)))
 
     def test_the_writer_names_the_line_of_a_row(self):
         self.rows[9000]["k"] = None

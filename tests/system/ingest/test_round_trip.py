@@ -28,7 +28,12 @@ class RoundTrip(DaemonTest):
                 text = self.printed(command, query, "-o", output, *options)
                 # One column has no delimiter that could show the format.
                 path = self.file(text, f".{output}" if len(expected[0]) == 1 else "")
-                self.ctl("ingest", copy, path, "--overwrite", *(word.replace("headers", "header") for word in options))
+                ingest = ("ingest", copy, path, "--overwrite", *(word.replace("headers", "header") for word in options))
+                # TSV need not show that it has escapes, and a value may look like the header.
+                done = self.try_ctl(*ingest)
+                if done.returncode != 0:
+                    self.assertRegex(done.stderr, "--escapes all|--keep-all-rows" if output == "tsv" else "--keep-all-rows")
+                    self.ctl(*ingest, "--keep-all-rows", *["--escapes", "all"] * (output == "tsv"))
                 self.assert_rows(copy, expected)
 
     def test_random_strings(self):
@@ -62,7 +67,7 @@ class RoundTrip(DaemonTest):
 
     def test_values_whose_escapes_look_like_a_path(self):
         rows = [{"k": k, "s": value} for k, value in enumerate(["Q:\nwhy", "C:\temp\new", None])]
-        self.check("k int, s string", rows, [("read", "tsv"), ("read", "tsv", "--no-headers"), ("read", "tsv", "--null", "\\N")])
+        self.check("k int, s string", rows, [("read", "tsv"), ("read", "tsv", "--no-headers", "--null", "\\N"), ("read", "tsv", "--null", "\\N")])
 
     def test_commas_in_values_do_not_hide_the_tabs(self):
         source, copy = self.create("k bigint, s string"), self.new_name()

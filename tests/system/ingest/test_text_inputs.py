@@ -15,75 +15,6 @@ PLAIN_ROWS = "0,x\n" * 400_000  # more than the sample
 
 
 class Dialects(DaemonTest):
-    def test_the_rows_decide(self):
-        table = self.create("k int, s string")
-        for text, options, values, warning in [
-            ('k,s\n1,"pipe 5\\""\n2,nut\n3,"bolt 7\\""\n', [], ['pipe 5"', "nut", 'bolt 7"'], ""),
-            ('k,s\n1,"C:\\"\n2,"a\\nb"\n3,\\\\x\n', [], ["C:\\", "a\\nb", "\\\\x"], ""),
-            ('k,s\n1,"a\\\\,b"\n', [], ["a\\\\,b"], "--escapes quoted"),
-            ('1,"a\\\\,b"\n', ["--no-header", "--escapes", "quoted"], ["a\\,b"], ""),
-            ('k, s\n1, "a,b" \n', [], ["a,b"], ""),
-            ('k,s\n1,""\n2,\n3,"\\N"\n', [], ["", None, "\\N"], ""),
-            ("k,s\n1,\\N\n2,\n", [], [None, None], "--null"),
-            ("k\ts\n1\t\\\\host\\new\n2\tC:\\new\n", [], ["\\\\host\\new", "C:\\new"], "--escapes all"),
-            ("1\tQ:\\nwhy?\n", ["--no-header"], ["Q:\nwhy?"], "--escapes none"),
-            ("1\tC:\\new\\table\n", ["--no-header"], ["C:\\new\\table"], "--escapes all"),
-            ("k\ts\n1\tC:\\new\\table\n2\t\\N\n", [], ["C:\\new\\table", None], "--escapes all"),
-            ("k\ts\n1\tQ\\:\\nwhy\n2\ta\\tb\n", [], ["Q:\nwhy", "a\tb"], "--escapes none"),
-            ("k\ts\n1\tdocs\\readme\n2\t\\N\n", [], ["docs\readme", None], "--escapes none"),
-            ("k\ts\n1\tC:\\\\new\n2\t\\\\\\\\host\\\\new\n", [], ["C:\\new", "\\\\host\\new"], "--escapes none"),
-            ("k\ts\n1\tC:\\dir\\new\n", [], ["C:\\dir\\new"], ""),
-            ("k\ts\r\n1\tC:\\new\r\n", [], ["C:\\new"], "--escapes all"),
-            ("k\ts\n1\tC:\\new\n", ["--escapes", "none"], ["C:\\new"], ""),
-            ("k\ts\n1\tC:\\\n2\tD:\\\n", [], ["C:\\", "D:\\"], ""),
-            ('k\ts\n1\t"a\\n""b"""\n', [], ['a\\n"b"'], ""),
-            ('k\ts\n1\t"big" one\n', [], ['"big" one'], ""),
-            ('k\ts\n1\t{"m":"5\\"\\n"}\n', [], ['{"m":"5\\"\\n"}'], ""),
-            ("1\t\n2\t\\N\n", ["--no-header"], ["", None], ""),
-            ("1\t\n", ["--no-header"], [None], "--null '\\N'"),
-            ("1\t\n", ["--no-header", "--null", "\\N"], [""], ""),
-            ('1\t"big"\n', ["--no-header"], ["big"], "--escapes all"),
-            ('1\t"big"\n', ["--no-header", "--escapes", "all"], ['"big"'], ""),
-            ("k\ts\n1\tx\r\n2\ta\rb\\tc\r\n", ["--escapes", "all"], ["x", "a\rb\tc"], ""),
-            ("1\tSmith, John\n2\tDoe, Jane\n", ["--no-header"], ["Smith, John", "Doe, Jane"], "--delimiter ','"),
-            ("1\tSmith, John\t\n", ["--no-header"], ["Smith, John"], "--delimiter ','"),
-            ("1\tSmith, John\tx\n", ["--no-header", "--ignore-extra-columns"], ["Smith, John"], "--delimiter ','"),
-            ("1,a;b\n", ["--no-header"], ["a;b"], "--delimiter ';'"),
-            ('1,"a\tb"\n', ["--no-header"], ["a\tb"], ""),
-            (",\n1,a\n", ["--no-header"], ["a"], "--keep-blank-rows"),
-            (",\n1,a\n", ["--no-header", "--keep-blank-rows"], [None, "a"], ""),
-        ]:
-            with self.subTest(text=text, options=options):
-                done = self.try_ctl("ingest", table, self.file(text), "--overwrite", *options)
-                self.assertEqual(done.returncode, 0, done.stderr)
-                self.assertEqual("warning" in done.stderr, bool(warning), done.stderr)
-                self.assertIn(warning, done.stderr)
-                self.assertEqual([row["s"] for row in self.read(table)], values)
-
-    def test_what_has_two_readings_or_none_is_refused(self):
-        table = self.create("k int, s string")
-        for text, message, options, last in [
-            ('1,a\n2,"a\\\\,b"\n', "line 2: its backslashes and quotes can be read", ["--escapes", "none"], "a\\\\,b"),
-            ('1,"a\nb"\n2,"big" one\n', "line 3: text follows a closing quote", None, None),
-            ('1,"big" one\n', "--no-quoting", ["--no-quoting"], '"big" one'),
-            ('1\t"big"\n2\ta\\\\b\n', "--escapes all", ["--escapes", "all"], "a\\b"),
-            ("1\t\\N\n2\tC:\\new\n3\tdocs\\readme\n", "--escapes none", ["--escapes", "none"], "docs\\readme"),
-            ('1\t\\N\n2\t"big"\n', "--escapes all", ["--escapes", "all"], '"big"'),
-        ]:
-            with self.subTest(text):
-                arguments = ("ingest", table, self.file(text), "--no-header", "--overwrite")
-                self.fails(message, *arguments)
-                if options:
-                    self.ctl(*arguments, *options)
-                    self.assertEqual(self.read(table)[-1]["s"], last)
-
-    def test_a_share_cannot_be_told_from_an_escaped_line_break(self):
-        arguments = ("ingest", table := self.create("k int, s string"), self.file("k\ts\n1\t\\\\host\\new\n"), "--overwrite")
-        self.fails("can be read in two ways", *arguments)
-        for escapes, value in ("none", "\\\\host\\new"), ("all", "\\host\new"):
-            self.ctl(*arguments, "--escapes", escapes)
-            self.assert_rows(table, [{"k": 1, "s": value}])
-
     def test_no_header_is_taken_for_a_title(self):
         for text, rows in [("n\tcity\nA, J\tOslo\t\nB, K\tRome\t\n", [{"n": "A, J", "city": "Oslo"}, {"n": "B, K", "city": "Rome"}]),
                            ("n\tcity\t\nA\tOslo\nB\tRome\n", [{"n": "A", "city": "Oslo"}, {"n": "B", "city": "Rome"}]),
@@ -99,7 +30,7 @@ class Dialects(DaemonTest):
         padding = f"0\t{'x' * 20_000}\n" * 100
         path = self.file(f'k\ts\n1\t"big" one\n{padding}2\tC:\\new\n')
         arguments = ("ingest", table := self.create("k int, s string"), path)
-        self.assertIn("line 103: backslashes are read as escapes", self.try_ctl(*arguments, "--dry-run").stderr)
+        self.fails("line 103: reads as", *arguments)
         self.ctl(*arguments, "--escapes", "none", "--no-quoting")
         self.assert_rows(table, [{"k": 2, "s": "C:\\new"}], "--where", "k = 2")
 
@@ -130,8 +61,9 @@ class Dialects(DaemonTest):
         table = self.create("k int, s string")
         committed = "k\ts\n1\t\\N\n2\tb\n3\tc\n"
         self.ctl("ingest", table, "--source", "s", stdin=committed)
-        self.fails("remove the blank rows", "ingest", table, "--source", "s", stdin=committed.replace("2", "\t\n2"))
-        self.ctl("ingest", table, "--source", "s", "--escapes", "none", stdin=committed + "4\td\n")
+        resume, text = ("ingest", table, "--source", "s", "--null", "\\N"), committed.replace("2", "\t\n2") + "4\td\n"
+        self.fails("--escapes none --skip-blank-rows", *resume, stdin=text)
+        self.ctl(*resume, "--escapes", "none", "--skip-blank-rows", stdin=text)
         self.assertEqual(sorted(row["k"] for row in self.read(table)), [1, 2, 3, 4])
 
 

@@ -153,7 +153,7 @@ class RecordedSpark(WriterTest):
         values += [None, " p ", "#c", "\\N", "NULL", "a\tb", "a\rb", "C:\\dir\\", "C:\\dir, x", "é名", 'pipe 5"']
         # Spark trims what it writes, but chooses the quotes before that.
         rows = [{"id": i, "s": value and value.strip()} for i, value in enumerate(values)]
-        self.needs("--no-header", HERE / "spark/strings.csv", "--null", "", rows=rows, columns="id int, s string")
+        self.loads(HERE / "spark/strings.csv", "--null", "", rows=rows, columns="id int, s string")
 
     def test_types(self):
         columns = "id int, b boolean, l bigint, d double, m decimal(12,3), day date, ts timestamp, x binary, ntz timestamp"
@@ -166,7 +166,7 @@ class RecordedSpark(WriterTest):
         columns += ", a array<int>, mp map<string,int>, st struct<x:int>"
         for row, nested in zip(rows, (([1, None], {"k": 1}, {"x": 1}), ([], {}, None), (None,) * 3), strict=True):
             row.update(zip(("a", "mp", "st"), nested, strict=True))
-        self.assertIn("--binary base64", self.try_ctl("ingest", self.create(columns), HERE / "spark/types.jsonl").stderr)
+        self.fails("base64 (Spark's JSON)", "ingest", self.create(columns), HERE / "spark/types.jsonl")
         self.loads(HERE / "spark/types.jsonl", "--binary", "base64", rows=rows, columns=columns)
         rows[0]["ntz"] += "456"
         self.loads(HERE / "spark/types.parquet", rows=rows, columns=columns)
@@ -183,7 +183,7 @@ class Servers(WriterTest):
         server.sql(f"SET timezone = UTC; CREATE TABLE t ({columns}); INSERT INTO t VALUES {values}")
         for form in ("", "CSV"):
             server.sql(f"SET timezone = 'Asia/Kolkata'; COPY t TO '{server.home}/t' {form}")
-            self.needs("--no-header", server.home / "t")
+            self.loads(server.home / "t")
             server.sql(f"COPY (SELECT '\\x00ff41'::bytea, TIMESTAMPTZ '0001-01-02 00:00:00Z') TO '{server.home}/t' {form}")
             self.needs("--binary hex", server.home / "t", "--no-header", columns="x binary, ts timestamp",
                        rows=[{"x": "base64:AP9B", "ts": "0001-01-02 00:00:00"}])
@@ -203,12 +203,11 @@ class Servers(WriterTest):
             SELECT * FROM t INTO OUTFILE '{self.home}/t.csv' FIELDS TERMINATED BY ',' OPTIONALLY ENCLOSED BY '"';
             SELECT 1, 'a' UNION SELECT 2, X'00ff0a5c' INTO OUTFILE '{self.home}/blob'"""
         subprocess.run([*shlex.split(variables["SKEP_TEST_SQL"]), "--execute", script], check=True)
-        self.needs("--no-header", self.home / "t.tsv")
-        self.needs("--no-header", self.home / "t.csv")
+        self.loads(self.home / "t.tsv")
+        self.loads(self.home / "t.csv")
         select = [*shlex.split(variables["SKEP_TEST_SQL"]), "--column-names", "--default-character-set=utf8mb4", "--execute", "SELECT * FROM t"]
         batch = self.file(subprocess.check_output([*select, "--batch"]))
-        self.assertIn("--null NULL", self.try_ctl("ingest", self.create(COLUMNS), batch).stderr)
-        self.loads(batch, "--null", "NULL", "--no-quoting", rows=[{**row, "s": None} if row["s"] == "NULL" else row for row in ROWS])
+        self.loads(batch, "--escapes", "all", rows=[{**row, "s": None} if row["s"] == "NULL" else row for row in ROWS])
         self.fails("mysql --batch", "ingest", self.new_name(), self.file(subprocess.check_output([*select, "--table"])), "--create")
-        self.loads(self.home / "blob", "--no-header", columns="id int, x binary",
+        self.loads(self.home / "blob", "--no-header", "--escapes", "all", columns="id int, x binary",
                    rows=[{"id": 1, "x": "base64:YQ=="}, {"id": 2, "x": "base64:AP8KXA=="}])

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/ingest/reading/reading.h"
+
+namespace skep::ingest {
+
+bool IsRuleOfDashes(Fields fields);
+// The error for a row that looks like `what`.
+absl::Status NotData(const std::string& place,
+                     Fields fields,
+                     std::string_view what,
+                     std::string_view remedy);
+
+// Finds the rows that are no data: a footer, blank rows, a repeated header, rules and totals. The
+// arguments must outlive it. Thread-compatible.
+class RowFilter {
+ public:
+  enum class Verdict { kData, kSkipped, kBlank, kHeader, kRule, kTotals, kTotalsIfLast };
+
+  // `has_key`: some field is filled in all rows of the sample that are not blank.
+  RowFilter(const Reading& reading,
+            const SourceOptions& options,
+            std::vector<std::string> names,
+            bool has_key);
+  // For a later part of the text, whose rows are then counted by Absorb.
+  RowFilter Fork(const Reading& reading) const { return {reading, options_, names_, has_key_}; }
+  void Absorb(const RowFilter& fork);
+
+  // `text` without the lines at its end that are no rows or, unless `at_end`, may prove to be none.
+  std::string_view WithoutFooter(std::string_view text, bool at_end) const;
+  // Is given each row in turn.
+  Verdict Judge(Fields fields, const FieldForm* forms);
+  // The error for a verdict after kSkipped.
+  static absl::Status Refuse(Verdict verdict, const std::string& place, Fields fields);
+
+ private:
+  // A field in the rows so far.
+  struct Tally {
+    enum class Last : uint8_t { kText, kNull, kFirstNull, kNumber, kNearSum, kSum };
+
+    std::array<double, 2> sums = {};  // with a decimal point and with a comma
+    int64_t terms = 0;                // other than zero
+    bool has_nulls = false;
+    bool has_negatives = false;
+    Last last = Last::kText;
+
+    void Add(std::string_view field);
+  };
+
+  bool KeepsBlankRows() const;
+  Verdict JudgeSums(Fields fields) const;
+
+  const Reading& reading_;
+  const SourceOptions& options_;
+  std::vector<std::string> names_;
+  bool has_key_;
+  std::vector<Tally> tallies_;
+};
+
+}  // namespace skep::ingest
