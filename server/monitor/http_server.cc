@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "server/loop/transport/identify.h"
+#include "storage/base/endpoint.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -76,6 +77,14 @@ std::optional<wire::TokenDigest> TokenIn(const std::string& authorization) {
   return wire::DigestOf(login.substr(login.find(':') + 1));
 }
 
+// A web site could point its own name at loopback, and read the pages through a user's browser.
+absl::Status CheckHost(const std::string& host) {
+  if (host.empty() || IsLocalEndpoint(host) || IsLocalEndpoint(host + ":80"))
+    return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      "monitor.listen is a loopback address, so the header Host must be one too, or localhost");
+}
+
 std::string ParameterOf(std::string_view url, const std::string& name) {
   for (const std::string_view pair : SplitText(url.substr(url.find('?') + 1), '&')) {
     if (!pair.starts_with(name + "=")) continue;
@@ -100,6 +109,7 @@ std::string_view StatusLineOf(const absl::Status& status) {
 absl::Status HttpServer::Start(const std::string& listen) {
   if (threads_) return absl::OkStatus();
   SKEP_ASSIGN_OR_RETURN(const std::string address, listener_.Listen(listen, "monitor.listen"));
+  is_local_ = IsLocalEndpoint(listen);
   ThreadExecutor& threads = threads_.emplace("skep-http", kHttpThreads, clock_);
   listener_.Start([this, &threads](fs::UniqueFd connection) {
     threads.Post([this, connection = std::move(connection)] { Serve(connection); });
@@ -128,7 +138,8 @@ void HttpServer::Serve(const fs::UniqueFd& connection) {
   if (verb == http::verb::get || verb == http::verb::head) {
     loop::Peer peer = loop::IdentifyPeer(fd);
     peer.token_digest = TokenIn(std::string((*request)[http::field::authorization]));
-    page = Render(peer, std::string(request->target()), &type);
+    const std::string host = AsciiLower(std::string((*request)[http::field::host]));
+    page = Render(peer, host, std::string(request->target()), &type);
   }
   const std::string body = page.value_or(MessageOf(page.status()) + "\n");
   const std::string reply = fmt::format(
@@ -147,6 +158,7 @@ void HttpServer::Serve(const fs::UniqueFd& connection) {
 }
 
 absl::StatusOr<std::string> HttpServer::Render(const loop::Peer& peer,
+                                               const std::string& host,
                                                std::string_view url,
                                                const char** type) {
   const auto* const route = std::ranges::find(kRoutes, url.substr(0, url.find('?')), &Route::path);
@@ -154,7 +166,10 @@ absl::StatusOr<std::string> HttpServer::Render(const loop::Peer& peer,
   *type = route->type;
   const PageRequest request{route->page, ParameterOf(url, "name"), ParameterOf(url, "after")};
   const absl::ReaderMutexLock lock(&mutex_);
-  if (route->page != Page::kLive && route->page != Page::kReady) SKEP_RETURN_IF_ERROR(check_(peer));
+  if (route->page != Page::kLive && route->page != Page::kReady) {
+    if (is_local_) SKEP_RETURN_IF_ERROR(CheckHost(host));
+    SKEP_RETURN_IF_ERROR(check_(peer));
+  }
   return active_ ? active_(request) : inactive_(request);
 }
 

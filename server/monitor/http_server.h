@@ -48,10 +48,12 @@ class HttpServer {
   void Serve(const fs::UniqueFd& connection);
   // Returns the body, and sets its media type.
   absl::StatusOr<std::string> Render(const loop::Peer& peer,
+                                     const std::string& host,
                                      std::string_view url,
                                      const char** type);
 
   const Pages inactive_;
+  bool is_local_ = false;  // it listens on loopback
   absl::Mutex mutex_;
   Pages active_ ABSL_GUARDED_BY(mutex_);
   Check check_ ABSL_GUARDED_BY(mutex_);

@@ -44,8 +44,8 @@ COMMANDS = """status; show transactions; show locks; show compactions; show tabl
 OFFLINE = {"read-splits", "dump", "orc", "check", "compact-dir", "upgrade-check", "token", "convert-config", "completion", "man"}
 
 
-def page(connection, path, authorization=None):
-    client = http.client.HTTPConnection("skep")
+def page(connection, path, authorization=None, host="localhost"):
+    client = http.client.HTTPConnection(host)
     client.sock = connection
     with contextlib.closing(client):
         client.request("GET", path, headers={"Authorization": authorization} if authorization else {})
@@ -236,6 +236,18 @@ class PagesWithAuthentication(SecureDaemonTest):
             self.assertEqual([self.get(path, authorization) for path in PAGES], [status] * 3, authorization)
         self.assertEqual([self.get("/livez"), self.get("/readyz")], [200, 200])
         self.assertEqual(self.client(None).call("GetStatus")[0], "UNAUTHENTICATED")
+
+
+class Pages(OpenDaemon):
+    def test_loopback_is_not_served_under_the_name_of_a_web_site(self):
+        def status(path, host):
+            return page(socket.create_connection(("127.0.0.1", ports_of(self.home)[1])), path, host=host)[0]
+
+        self.ctl("sql", "CREATE TABLE pay (id int)")
+        for host in ("site.example", "site.example:7084", "localhost.example", "127.0.0.1.example:7084"):
+            self.assertEqual([status(path, host) for path in (*PAGES, "/livez", "/readyz")], [403, 403, 403, 200, 200], host)
+        for host in ("localhost", "LocalHost:9000", "127.0.0.1:7084", "[::1]", "[::1]:7084"):
+            self.assertEqual([status(path, host) for path in PAGES], [200] * 3, host)
 
 
 class Audit(OpenDaemon):
