@@ -347,6 +347,7 @@ struct Ingest {
   bool keep_all_rows = false;
   int32_t header_rows = 0;
   int32_t skip_footer = 0;
+  int32_t skip_lines = 0;
   bool no_path_partitions = false;
   std::optional<std::string> null_text;
   std::string encoding;

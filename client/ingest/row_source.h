@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <absl/status/statusor.h>
 
 #include "client/ingest/reading/column_types.h"
+#include "client/ingest/reading/nulls.h"
 #include "client/ingest/source_options.h"
 #include "client/ingest/text_input.h"
 #include "storage/format/data_format.h"
@@ -36,12 +38,16 @@ struct Target {
   std::vector<std::string> fields = {};
   std::vector<Convention> conventions = {};
   bool keeps_spellings = false;  // the types may have been inferred from other rows
+  std::shared_ptr<EarlierNulls> nulls = std::make_shared<EarlierNulls>();  // shared by the files
 
   bool IsSupplied(size_t column) const {
     return std::ranges::count(supplied, static_cast<int>(column)) > 0;
   }
 
-  friend bool operator==(const Target&, const Target&) = default;
+  friend bool operator==(const Target& a, const Target& b) {
+    return std::tie(a.columns, a.data_columns, a.fixed_partition, a.merging, a.defaulted) ==
+           std::tie(b.columns, b.data_columns, b.fixed_partition, b.merging, b.defaulted);
+  }
 };
 
 // With `fixed_partition` and `merging` unset. Errors: kOperationNotAllowed for a view.

@@ -107,6 +107,13 @@ std::optional<std::string> NormalizeNumber(std::string_view text, DecimalMark ma
 std::optional<WallTime> ParseSpelledTime(std::string_view text,
                                          DateOrder order,
                                          size_t* format_hint) {
+  // Abseil would move a leap second, and cut what is finer than a nanosecond.
+  const std::string_view fraction =
+      text.substr(std::min(text.find('.', text.find(':')), text.size()));
+  const std::string_view digits = fraction.substr(0, fraction.find_first_not_of(".0123456789"));
+  if (text.find(":60") != std::string_view::npos ||
+      digits.find_first_not_of('0', 10) != std::string_view::npos)
+    return std::nullopt;
   const std::vector<TimeFormat>& formats = TimeFormats();
   for (size_t step = 0; step < formats.size(); ++step) {
     const size_t index = (*format_hint + step) % formats.size();

@@ -52,7 +52,7 @@ ValueParser::ValueParser(const SourceOptions& options)
                                      format::ColumnBuilder& out) -> absl::Status {
             if (value.kind == format::JsonValue::Kind::kNumber && IsNumberType(out.type())) {
               if (keeps_spellings_ && IsFloatingType(out.type()))
-                SKEP_RETURN_IF_ERROR(CheckSpelling(value.text, out.type()));
+                SKEP_RETURN_IF_ERROR(CheckSpelling(AsciiLower(value.text), out.type()));
               return out.AppendText(value.text) ? absl::OkStatus()
                                                 : NotOfType(value.text, out.type());
             }

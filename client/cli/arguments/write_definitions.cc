@@ -41,15 +41,21 @@ void AddInputOptions(CLI::App& command, Ingest& options) {
 }
 
 void AddRowOptions(CLI::App& command, Ingest& options) {
+  command
+      .add_option("--skip-lines", options.skip_lines, "skip each file's first lines, as a preamble")
+      ->type_name("N")
+      ->check(CLI::Range(0, 1000));
   command.add_option("--header-rows", options.header_rows, "1, or more to skip units below it")
       ->type_name("N")
       ->check(CLI::Range(1, 20))
       ->excludes("--no-header");
-  command.add_option("--skip-footer", options.skip_footer, "skip each file's last rows, as totals")
+  command
+      .add_option("--skip-footer", options.skip_footer, "skip each file's last lines, as totals")
       ->type_name("N")
       ->check(CLI::Range(0, 1000));
-  command.add_flag(
-      "--keep-all-rows", options.keep_all_rows, "what looks like totals, units or a header is data");
+  command.add_flag("--keep-all-rows",
+                   options.keep_all_rows,
+                   "what looks like totals, units or a header is data");
   command.add_flag("--keep-blank-rows", options.keep_blank_rows, "they are rows of NULLs");
   command.add_flag("--skip-blank-rows", options.skip_blank_rows, "they are not data")
       ->excludes("--keep-blank-rows");
@@ -95,7 +101,7 @@ void AddKafkaOptions(CLI::App& command, KafkaInput& options) {
           ->excludes("files", "--overwrite", "--batch-size", "--encoding")
           ->excludes("--escapes", "--keep-blank-rows", "--no-path-partitions")
           ->excludes("--skip-blank-rows", "--keep-all-rows", "--header-rows", "--skip-footer")
-          ->excludes("--when-matched", "--when-not-matched");
+          ->excludes("--skip-lines", "--when-matched", "--when-not-matched");
   const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
     return command.add_option(name, value, help)->type_name(type)->needs(kafka)->group("Kafka");
   };

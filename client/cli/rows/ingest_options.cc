@@ -52,7 +52,8 @@ absl::StatusOr<ingest::InputOptions> InputOptionsOf(const Run& run, const Ingest
                              .skip_blank_rows = options.skip_blank_rows,
                              .keep_all_rows = options.keep_all_rows,
                              .header_rows = options.header_rows,
-                             .skip_footer = options.skip_footer};
+                             .skip_footer = options.skip_footer,
+                             .skip_lines = options.skip_lines};
   const bool tab = options.delimiter == "tab" || options.delimiter == "\\t";
   if (!tab && (options.delimiter.size() > 1 || options.delimiter.find_first_of("\"\r\n") == 0)) {
     return UsageError("--delimiter takes one ASCII character other than a quote, or 'tab'");

@@ -51,7 +51,8 @@ struct InputOptions {
   // Rows that look like totals, units, a repeated header or a rule of dashes are data.
   bool keep_all_rows = false;
   int32_t header_rows = 0;  // those after the first, such as units, are skipped; 0: detect
-  int32_t skip_footer = 0;  // rows at the end of each input
+  int32_t skip_footer = 0;  // lines at the end of each input
+  int32_t skip_lines = 0;   // and at its start
 };
 
 struct IngestProgress {

@@ -79,7 +79,8 @@ class CsvSource final : public TextSource {
       if (!lines_.empty() && (totals_.ok() || !text.empty())) break;
       if (input_->at_end() && text.empty()) {
         SKEP_RETURN_IF_ERROR(totals_);
-        SKEP_RETURN_IF_ERROR(CheckCommas());
+        SKEP_RETURN_IF_ERROR(survey_ ? CheckCommas()
+                                     : nulls_->Finish(input_->name(), *target_.nulls));
         return nullptr;
       }
       SKEP_ASSIGN_OR_RETURN(const bool goes_on, GetPast(block.stop));
@@ -183,6 +184,14 @@ class CsvSource final : public TextSource {
     return positions;
   }
 
+  absl::Status SkipLines() {
+    for (int32_t line = 0; line < options_.skip_lines; ++line) {
+      SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
+      Consume(input_->text().find('\n') + 1);
+    }
+    return input_->FillSample(kConventionSampleBytes, 1);
+  }
+
   // Consumes what comes before the first line that is not blank, however much that is.
   absl::Status SkipBlankLines() {
     while (true) {
@@ -201,6 +210,7 @@ class CsvSource final : public TextSource {
     const std::vector<size_t> positions = Positions(0);
     const std::vector<Column> in_order =
         Transformed(positions, [this](size_t i) { return target_.columns[i]; });
+    SKEP_RETURN_IF_ERROR(SkipLines());
     const bool is_blank = TrimBlanks(input_->text()).empty();
     // With another text for NULL, each empty line of one column is an empty string.
     const bool has_only_strings = is_blank && !options_.header && in_order.size() == 1 &&
@@ -227,7 +237,8 @@ class CsvSource final : public TextSource {
         "found no header that names the table's columns; the input begins with " +
             format::QuotedValue(text.substr(0, text.find_first_of("\r\n"))) +
             (text.starts_with('\'') ? ". From Beeline, export with --outputformat=tsv2" : "") +
-            ". If that is a header, correct its names or give --delimiter. Give --no-header if it "
+            ". If that is a header, correct its names or give --delimiter or --skip-lines. Give "
+            "--no-header if it "
             "is a row");
   }
 
@@ -323,6 +334,7 @@ class CsvSource final : public TextSource {
         }
       }
     }
+    nulls_->Follow(*target_.nulls);
     reading_.marks_nulls = nulls_->marks_nulls();
     values_.Start(target_, values);
     filter_.emplace(reading_, options_, names, rows > 0 && std::ranges::count(filled, rows) > 0);
@@ -339,8 +351,7 @@ class CsvSource final : public TextSource {
 
   // Spreadsheets write decimal commas between tabs, and databases write lists there.
   absl::Status CheckCommas() const {
-    if (!survey_ || options_.decimal_mark != DecimalMark::kDetect ||
-        reading_.parse.delimiter == ';' ||
+    if (options_.decimal_mark != DecimalMark::kDetect || reading_.parse.delimiter == ';' ||
         (reading_.header && reading_.has_returns && !reading_.from_client))
       return absl::OkStatus();
     for (const FieldEvidence& field : survey_->fields) {
@@ -385,7 +396,9 @@ class CsvSource final : public TextSource {
       line += line_per_row ? int64_t{row > 0}
                            : std::ranges::count(text.substr(from, at - from), reading_.newline);
       const Fields fields = block.Row(row);
-      const Verdict verdict = filter_->Judge(fields, block.Forms(row));
+      const bool may_be_last =
+          row + 1 == block.rows || IsBlankRow(block.Row(row + 1), block.Forms(row + 1));
+      const Verdict verdict = filter_->Judge(fields, block.Forms(row), may_be_last);
       if (verdict == Verdict::kSkipped) continue;
       if (verdict != Verdict::kData || !totals_.ok())
         totals_ = verdict == Verdict::kData ? absl::OkStatus()
@@ -424,16 +437,17 @@ class CsvSource final : public TextSource {
         reading_.parse.delimiter == ',' && !reading_.has_quotes && fields.size() > required_fields_;
     return InputError(
         Line(line),
-        fmt::format(
-            "{} where {} {}; the row begins with {}. Check its quotes and "
-            "delimiters (--delimiter, --escapes), or remove it if it is not data (--skip-footer){}",
-            Counted(std::ssize(fields), "field"),
-            reading_.header ? "the header has" : "the table needs",
-            required_fields_,
-            format::QuotedValue(fields.front()),
-            may_be_unquoted ? ". If values have commas without quotes, export with tabs, as "
-                              "beeline --outputformat=tsv2 does"
-                            : ""));
+        fmt::format("{} where {} {}; the row begins with {}. Check its quotes and "
+                    "delimiters (--delimiter, --escapes), or remove it if it is not data "
+                    "(--skip-lines, --skip-footer){}",
+                    Counted(std::ssize(fields), "field"),
+                    reading_.header ? "the header has" : "the table needs",
+                    required_fields_,
+                    format::QuotedValue(fields.front()),
+                    may_be_unquoted
+                        ? ". If values have commas without quotes, export with tabs, as "
+                          "beeline --outputformat=tsv2 does"
+                        : ""));
   }
 
   absl::Status AppendRow(Fields fields, const FieldForm* forms, int64_t line, bool valid_utf8) {

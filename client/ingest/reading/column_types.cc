@@ -15,6 +15,12 @@
 namespace skep::ingest {
 namespace {
 
+// Programs write an exponent with a sign or after a fraction, and product codes with neither.
+bool HasBareExponent(std::string_view text, char letter) {
+  return text.find(letter) != std::string_view::npos &&
+         text.find_first_of(".,+-", 1) == std::string_view::npos;
+}
+
 // Postal codes and phone numbers.
 bool IsCode(std::string_view text) {
   if (text.starts_with('-')) text.remove_prefix(1);
@@ -26,12 +32,6 @@ bool SpellsNonFinite(std::string_view text) {
   if (text.starts_with('-')) text.remove_prefix(1);
   return AsciiEqualsIgnoreCase(text, "nan") || AsciiEqualsIgnoreCase(text, "inf") ||
          AsciiEqualsIgnoreCase(text, "infinity");
-}
-
-// Programs write an exponent with a sign or after a fraction, and product codes with neither.
-bool HasBareExponent(std::string_view text) {
-  return text.find_first_of("eE") != std::string_view::npos &&
-         text.find_first_of(".,+-", 1) == std::string_view::npos;
 }
 
 // True if a normalized number reads back from a double with the same digits.
@@ -72,9 +72,9 @@ bool LooksLikeValue(std::string_view text) {
 bool Survives(std::string_view text, DecimalMark mark, const HiveType& type) {
   text = TrimBlanks(text);
   if (type.kind == TypeKind::kBoolean) return text.size() > 3;  // true or false
-  if (IsCode(text)) return false;
+  if (IsCode(text) || HasBareExponent(text, 'E')) return false;
   if (type.kind != TypeKind::kDouble)
-    return type.kind == TypeKind::kFloat || !HasBareExponent(text);
+    return type.kind == TypeKind::kFloat || !HasBareExponent(text, 'e');
   return text.size() <= 15 ||
          FitsDouble(NormalizeNumber(text, mark == DecimalMark::kComma ? mark : DecimalMark::kPoint)
                         .value_or(""));
@@ -100,11 +100,12 @@ void ValueEvidence::AddNumber(std::string_view text) {
   } else {
     const int64_t points = std::ranges::count(text, '.'), commas = std::ranges::count(text, ',');
     const bool rounded = IsRoundedWholeNumber(text) && text[text.size() - 2] == '1';
-    facts_ |= rounded                 ? kRounded
-              : HasBareExponent(text) ? kBareExponent
+    facts_ |= rounded                      ? kRounded
+              : HasBareExponent(text, 'e') ? kBareExponent
               : points == 1 || commas == 1 || text.find_first_of("eE") != std::string_view::npos
                   ? kDigits | kFraction
                   : kDigits;
+    if (HasBareExponent(text, 'E')) facts_ |= kCode;
     if (points > 1 || text.find(' ') != std::string_view::npos) facts_ |= kGrouped;
     if (commas > 0) facts_ |= points > 0 ? kComma | kCommaAndPoint : kComma;
   }
@@ -156,6 +157,7 @@ void ValueEvidence::Add(const format::JsonValue& value) {
     if (IsWordForNull(value.text)) return;
   } else {
     facts_ |= kDigits | kFraction;  // JSON's numbers are no codes
+    if (value.text.find('E') != std::string::npos) return Add(AsciiLower(value.text));
   }
   Add(value.text);
 }

@@ -58,7 +58,7 @@ class ValueEvidence {
     kBoolean = 1 << 1,
     kDigits = 1 << 2,  // a number other than NaN and the infinities
     kCode = 1 << 3,
-    kBareExponent = 1 << 4,  // 5E2
+    kBareExponent = 1 << 4,  // 5e2
     kRounded = 1 << 5,       // 9.91214E+15
     kFraction = 1 << 6,      // other than in those two
     kGrouped = 1 << 7,       // by spaces or by several points, as in phone numbers and addresses

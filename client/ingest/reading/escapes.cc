@@ -79,7 +79,8 @@ EscapesEvidence EvidenceIn(const Trial& trial, const Reading& reading) {
       found.escapes |= reading.has_tabs() && field.starts_with("\\\"");
       found.empty_string |= field.empty() && block.forms[i] == FieldForm::kQuoted;
       if (block.forms[i] == FieldForm::kQuoted) {
-        found.quoting = found.quoting || field.find_first_of(special) != std::string_view::npos;
+        found.quoting = found.quoting || field == "NULL" ||
+                        field.find_first_of(special) != std::string_view::npos;
         if (quoted.size() < 2) quoted.insert(field);
       } else if (field == kNullMarker) {
         const size_t row = i / block.width();

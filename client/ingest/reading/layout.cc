@@ -64,10 +64,15 @@ std::vector<SampleRow> SplitSample(const TextSample& sample, const CsvLayout& la
 
 // Whether a field of these rows holds only numbers, times or booleans, apart from a repeated
 // header.
-bool IsTypedField(SampleRows rows, size_t field, const SampleRow& header) {
+bool IsTypedField(SampleRows rows, size_t field, const SampleRow* header) {
   ValueEvidence values;
   for (const SampleRow& row : rows) {
-    if (field < row.cells.size() && row.cells != header.cells && !IsWordForNull(row.cells[field]))
+    // The first field may have a byte order mark.
+    const bool repeats = header != nullptr &&
+                         std::ranges::equal(std::span(row.cells).subspan(row.cells.size() > 1),
+                                            std::span(header->cells).subspan(row.cells.size() > 1),
+                                            AsciiEqualsIgnoreCase);
+    if (field < row.cells.size() && !repeats && !IsWordForNull(row.cells[field]))
       values.Add(row.cells[field]);
   }
   return !IsTextType(values.Type());
@@ -79,24 +84,27 @@ bool HasNames(SampleRows rows) {
   for (size_t i = 0; i < rows[0].cells.size(); ++i) {
     const std::string& cell = rows[0].cells[i];
     if (!IsWordForNull(cell) && !LooksLikeValue(cell) &&
-        (IsTypedField(below, i, rows[0]) || IsTypedField(rows.subspan(1), i, rows[0])))
+        (IsTypedField(below, i, rows.data()) || IsTypedField(rows.subspan(1), i, rows.data())))
       return true;
   }
   return false;
 }
 
-// Whether the second row has words for values in just those fields that are typed below it.
+// Whether the second row has words in just those fields that are typed below it. One word alone may
+// be a value such as "unknown", unless it is short, has symbols or stands beside a gap.
 bool HasUnits(SampleRows rows) {
-  bool found = false;
+  int words = 0, signs = 0;
   for (size_t i = 0; rows.size() > 2 && i < rows[1].cells.size(); ++i) {
     const std::string& cell = rows[1].cells[i];
-    if (IsWordForNull(cell) || !IsTypedField(rows.subspan(2), i, rows[0])) continue;
+    signs += IsBlankField(cell) || cell == "-";
+    if (IsWordForNull(cell) || !IsTypedField(rows.subspan(2), i, rows.data())) continue;
     if (LooksLikeValue(cell)) return false;
     // A code such as A12 has digits, and so has a unit such as kg/m3.
-    found |=
+    words +=
         std::ranges::count_if(cell, absl::ascii_isdigit) <= (absl::ascii_isupper(cell[0]) ? 0 : 1);
+    signs += cell.size() <= 3 || !std::ranges::all_of(cell, absl::ascii_isalpha);
   }
-  return found && rows[1].cells != rows[0].cells;
+  return words > 0 && words + signs > 1 && rows[1].cells != rows[0].cells;
 }
 
 // The header of a pivot table has words, and then years or other labels in ascending order.
@@ -148,6 +156,9 @@ bool AreTitles(SampleRows rows, size_t index, bool has_columns) {
   return std::ranges::all_of(rows.first(index), [&](const SampleRow& row) {
     const bool adjacent = row.end == header.begin && !row.cells[0].starts_with('#');
     if (header.filled == 1) return has_columns && row.filled == 1 && !adjacent;
+    if (!has_columns && adjacent && row.cells.size() == 2 && header.filled == 2 &&
+        !HasNames(rows.subspan(index)))
+      return false;
     // A nearly full line directly above is more likely a header that lacks a name.
     return (row.filled == 1 || row.cells.size() != header.cells.size()) &&
            row.filled < header.filled &&
@@ -177,9 +188,10 @@ class LayoutChooser {
       : sample_(sample), delimiter_(delimiter), named_(columns), columns_(in_order) {}
 
   absl::StatusOr<std::optional<Reading>> Choose() {
-    SKEP_ASSIGN_OR_RETURN(std::optional<Candidate> best, BestCandidate(options_.header));
+    const absl::StatusOr<std::optional<Candidate>> found = BestCandidate(options_.header);
+    std::optional<Candidate> best = found.value_or(std::nullopt);
     const bool may_lack_header = options_.header && options_.header_rows == 0;
-    if (may_lack_header && !best && !columns_.empty()) {
+    if (may_lack_header && found.ok() && !best && !columns_.empty()) {
       best = BestCandidate(/*header=*/false).value_or(std::nullopt);
       if (best && !(best->matched > 0 && best->fits_types && IsRow(*best))) best.reset();
     } else if (may_lack_header && best && columns_.empty() && best->on_top) {
@@ -193,6 +205,7 @@ class LayoutChooser {
                              sample_.line > 1 || sample_.text.find_first_of("\r\n") == 0);
     if (screen && options_.delimiter == 0 && !takes_lines)
       return InputError(sample_.name, *screen + ". If it is CSV after all, give --delimiter");
+    SKEP_RETURN_IF_ERROR(found.status());
     if (!best) return std::nullopt;
     Describe(*best);
     if (best->reading.header) SKEP_RETURN_IF_ERROR(ReadHeader(*best));
@@ -231,7 +244,7 @@ class LayoutChooser {
     const std::vector<std::string>& cells = candidate.rows[0].cells;
     if (candidate.reading.is_hive_text() || HasMarker(candidate.rows[0])) return true;
     for (size_t i = 0; i < cells.size(); ++i) {
-      const bool typed = columns_.empty() ? IsTypedField(candidate.rows, i, {})
+      const bool typed = columns_.empty() ? IsTypedField(candidate.rows, i, nullptr)
                                           : i < columns_.size() && !IsTextType(columns_[i].type);
       if (typed && LooksLikeValue(cells[i]))
         return !MayBePivotHeader(cells) || std::ranges::any_of(candidate.rows, HasMarker);
@@ -393,6 +406,21 @@ class LayoutChooser {
   absl::Status CheckIsHeader(const Candidate& chosen) const {
     const Reading& reading = chosen.reading;
     const std::vector<std::string>& names = reading.first_row;
+    // A bank puts the account above its statement.
+    const SampleRows rows = chosen.rows;
+    for (size_t i = 1; i < std::min(rows.size(), kMaxTitleRows) && !options_.keep_all_rows; ++i) {
+      const std::vector<std::string>& cells = rows[i].cells;
+      if (rows[i].begin == rows[i - 1].end || rows[i].filled < 2 || cells == names ||
+          std::ranges::any_of(cells, LooksLikeValue) || !HasNames(rows.subspan(i)))
+        continue;
+      const int64_t above =
+          sample_.line - 1 +
+          std::ranges::count(sample_.text.substr(0, rows[i].begin), reading.newline);
+      return NotData(sample_.Place(rows[i].begin),
+                     std::vector<std::string_view>(cells.begin(), cells.end()),
+                     "the header",
+                     fmt::format("give --skip-lines {}", above));
+    }
     const auto is_dumped = [&](const SampleRow& row) {
       const auto repeat = std::ranges::mismatch(row.cells, names, std::not_equal_to());
       return HasMarker(row) ||

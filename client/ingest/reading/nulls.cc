@@ -91,6 +91,40 @@ void NullRule::Decide() {
   }
 }
 
+absl::Status NullRule::InDoubt(uint16_t spellings) const {
+  const uint16_t others = (in_typed_ | in_text_) & (kMarker | kAllWords);
+  const uint16_t usual = reading_.from_client ? kWord : kMarker;
+  const std::string_view word =
+      kNullSpellings[std::countr_zero<uint16_t>(spellings & ~kEmpty ? spellings & ~kEmpty
+                                                : others            ? others
+                                                                    : usual)];
+  return MakeError(
+      ErrorReason::kValueOutOfRange,
+      fmt::format("the string columns have {0}, which can be NULL or that text; give --null "
+                  "{1}{2}{1} if NULL is written so, or {3} if it is an empty field",
+                  format::QuotedValue(kNullSpellings[std::countr_zero(spellings)]),
+                  word[0] == '\\' || word[0] == '#' ? "'" : "",
+                  word,
+                  in_typed_ & others ? "--empty-as-null" : "--null ''"));
+}
+
+void NullRule::Follow(const EarlierNulls& earlier) {
+  if (in_typed_ == 0 && !(in_text_ & kMarker)) in_typed_ = earlier.in_typed;
+  Decide();
+}
+
+absl::Status NullRule::Finish(const std::string& name, EarlierNulls& earlier) const {
+  if (in_typed_ == 0) {
+    earlier.taken_for_text |= in_text_ & ~nulls_;
+    earlier.taken_for_null |= in_text_ & nulls_;
+    return absl::OkStatus();
+  }
+  earlier.in_typed = in_typed_;
+  const uint16_t doubt =
+      ((earlier.taken_for_text & nulls_) | (earlier.taken_for_null & ~nulls_)) & ~kEmptyString;
+  return doubt == 0 ? absl::OkStatus() : Annotate(InDoubt(doubt), "the files before " + name);
+}
+
 absl::StatusOr<bool> NullRule::IsNull(std::string_view field, FieldForm form, bool typed) {
   const uint16_t nulls = nulls_, earlier = in_text_;
   Observe(field, form, typed);
@@ -98,22 +132,13 @@ absl::StatusOr<bool> NullRule::IsNull(std::string_view field, FieldForm form, bo
   const uint16_t late = earlier == in_text_ && nulls == nulls_ ? 0 : (nulls ^ nulls_) & earlier;
   if (const uint16_t doubt =
           late | (doubtful_ & in_text_ & (typed ? in_typed_ & spelling : spelling))) {
-    const uint16_t others = (in_typed_ | in_text_) & ~kEmpty & ~kEmptyString;
-    const uint16_t word = doubt & ~kEmpty        ? doubt & ~kEmpty
-                          : others               ? others
-                          : reading_.from_client ? kWord
-                                                 : kMarker;
-    const std::string_view text = kNullSpellings[std::countr_zero(word)];
-    return MakeError(ErrorReason::kValueOutOfRange,
-                     fmt::format("{} in a string column can be NULL or that text; give --null {} "
-                                 "if NULL is written so, or {} if it is an empty field",
-                                 format::QuotedValue(kNullSpellings[std::countr_zero(doubt)]),
-                                 text[0] == '\\' || text[0] == '#' ? fmt::format("'{}'", text)
-                                                                   : std::string(text),
-                                 in_typed_ & others ? "--empty-as-null" : "--null ''"));
+    return InDoubt(doubt);
   }
   const bool may_be_quoted = field.empty() || field == kNullMarker;
-  if (options_.null_text && !may_be_quoted) return field == *options_.null_text;
+  // A program that writes the word without quotes quotes only the string.
+  if (options_.null_text && !may_be_quoted)
+    return field == *options_.null_text &&
+           (form == FieldForm::kBare || !((in_typed_ | in_text_) & nulls_));
   if (form == FieldForm::kBare) return (nulls_ & spelling) != 0;
   return may_be_quoted &&
          (reading_.quotes_all || (options_.empty_as_null && form == FieldForm::kQuoted)) &&

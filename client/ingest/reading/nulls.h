@@ -18,6 +18,13 @@ bool IsNullValue(std::string_view text, const std::optional<std::string>& null_t
 // Whether it is \N and then only empty fields, as skepctl prints a row of NULLs.
 bool IsRowOfNulls(Fields fields, const FieldForm* forms);
 
+// NullRule's spellings in the earlier files of a load, which may be parts of one export.
+struct EarlierNulls {
+  uint16_t in_typed = 0;
+  uint16_t taken_for_text = 0;  // in files that had no evidence
+  uint16_t taken_for_null = 0;
+};
+
 // Decides which fields of string columns are NULL. The other columns show how the writer spells it.
 // The arguments must outlive it. Thread-compatible.
 class NullRule {
@@ -26,6 +33,10 @@ class NullRule {
 
   // Learns from a field of the sample. `typed`: its column does not hold text.
   void Observe(std::string_view field, FieldForm form, bool typed);
+  // After the sample: takes the evidence of earlier files, if this one has none.
+  void Follow(const EarlierNulls& earlier);
+  // At the end of the file. Fails if it shows that an earlier one was misread.
+  absl::Status Finish(const std::string& name, EarlierNulls& earlier) const;
   // Whether NULL is written \N, so that an empty field is a string.
   bool marks_nulls() const { return !(nulls_ & kEmpty) && (nulls_ & kMarker); }
   bool AgreesWith(const NullRule& other) const {
@@ -47,6 +58,7 @@ class NullRule {
 
   static uint16_t SpellingOf(std::string_view field, FieldForm form);
   void Decide();
+  absl::Status InDoubt(uint16_t spellings) const;
 
   const Reading& reading_;
   const SourceOptions& options_;

@@ -16,21 +16,25 @@
 namespace skep::ingest {
 namespace {
 
+constexpr double kRounding = 1e-3;  // how far the sum of rounded terms may be off
+
 // A number or an amount of money, read with a decimal point and with a comma.
 std::optional<std::array<double, 2>> AmountOf(std::string_view text) {
   static constexpr double kTenths[] = {1,     1e-1,  1e-2,  1e-3,  1e-4,  1e-5,  1e-6,
                                        1e-7,  1e-8,  1e-9,  1e-10, 1e-11, 1e-12, 1e-13,
                                        1e-14, 1e-15, 1e-16, 1e-17, 1e-18, 1e-19};
-  const bool negative = text.starts_with('-');
+  // Accountants write (15.50) or 15.50-.
+  const bool negative = !text.empty() && (text[0] == '-' || text[0] == '(' || text.back() == '-');
+  if (negative) text = text.substr(text.back() == '-' ? 0 : 1, text.size() - 1);
   uint64_t digits = 0;
   int count = 0, point = -1, comma = -1;
-  for (const char c : text.substr(negative, 30)) {
+  for (const char c : text.substr(0, 30)) {
     if (c >= '0' && c <= '9') {
       digits = digits * 10 + (c - '0');
       ++count;
     } else if (c == '.' || c == ',') {
       (c == '.' ? point : comma) = count;
-    } else if (c > ' ' && c != '\'' && c != '$') {
+    } else if (c > ' ' && c != '\'' && c != '$' && c != '%' && c != ')') {
       return std::nullopt;
     }
   }
@@ -90,9 +94,10 @@ void RowFilter::Absorb(const RowFilter& fork) {
   for (size_t i = 0; i < tallies_.size(); ++i) {
     Tally& tally = tallies_[i];
     const Tally& later = fork.tallies_[i];
-    tally.sums = {tally.sums[0] + later.sums[0], tally.sums[1] + later.sums[1]};
+    for (const size_t mark : {0, 1})
+      tally.above[mark] += later.above[mark] + later.last.value_or(Tally::Amount())[mark];
     tally.terms += later.terms;
-    tally.has_nulls |= later.has_nulls;
+    tally.nulls += later.nulls;
     tally.has_negatives |= later.has_negatives;
   }
 }
@@ -129,56 +134,58 @@ std::string_view RowFilter::WithoutFooter(std::string_view text, bool at_end) co
   // A spreadsheet saves its unused rows, and an editor leaves empty lines.
   const int64_t delimiters = std::ranges::count(text.substr(rows.size()), reading_.parse.delimiter);
   const bool unused =
-      is_list ? !tallies_[0].has_nulls : has_key_ && delimiters >= 2 * (std::ssize(tallies_) - 1);
+      is_list ? tallies_[0].nulls == 0 : has_key_ && delimiters >= 2 * (std::ssize(tallies_) - 1);
   return unused && !KeepsBlankRows() ? rows : text;
 }
 
 void RowFilter::Tally::Add(std::string_view field) {
-  const std::optional<std::array<double, 2>> amount = AmountOf(field);
-  if (!amount) {
-    last = field.size() > 4 || !IsWordForNull(field) ? Last::kText
-           : std::exchange(has_nulls, true)          ? Last::kNull
-                                                     : Last::kFirstNull;
+  if (last) above = {above[0] + (*last)[0], above[1] + (*last)[1]};
+  last = AmountOf(field);
+  if (!last) {
+    nulls += field.size() <= 4 && IsWordForNull(field);
     return;
   }
-  last = Last::kNumber;
-  for (size_t i = 0; i < sums.size(); ++i) {
-    // The terms may be rounded.
-    const double difference = std::abs((*amount)[i] - sums[i]), size = std::abs(sums[i]);
-    if (difference < size * 1e-3)
-      last = std::max(last, difference < size * 1e-12 ? Last::kSum : Last::kNearSum);
-    sums[i] += (*amount)[i];
-  }
-  terms += (*amount)[0] != 0;
-  has_negatives |= (*amount)[0] < 0;
+  terms += (*last)[0] != 0;
+  has_negatives |= (*last)[0] < 0;
 }
 
-// Totals are sums to the right of a label or of an unusual gap. A last row is also taken for them
-// if it has both of those, or sums that are too long for chance.
+bool RowFilter::Tally::IsSum(int times, double tolerance) const {
+  const auto matches = [&](size_t mark) {
+    return std::abs(times * (*last)[mark] - above[mark]) < std::abs(above[mark]) * tolerance;
+  };
+  return last && (matches(0) || matches(1));
+}
+
+// Totals are sums to the right of a label. A last row is also taken for them if it has sums to the
+// right of unusual gaps, both a label and such a gap, or sums that are too long for chance.
 RowFilter::Verdict RowFilter::JudgeSums(Fields fields) const {
-  using Last = Tally::Last;
-  bool label = false, gap = false, follows_gap = false, single_terms = false, others = false;
-  int64_t terms = 0;
+  bool label = false, gap = false, doubt = false, single_terms = false, others = false;
+  int64_t nulls = 0, terms = 0, most_terms = 0;
   for (size_t i = 0; i < std::min(fields.size(), tallies_.size()); ++i) {
     const Tally& tally = tallies_[i];
-    const bool is_sum = tally.last >= Last::kNearSum;
-    label = label || (tally.last == Last::kText && IsLabelOfTotals(fields[i]));
-    gap |= tally.last == Last::kFirstNull;
+    most_terms = std::max(most_terms, tally.terms);
+    if (!tally.last) {
+      const bool is_null = IsWordForNull(fields[i]);
+      nulls += is_null;
+      gap |= is_null && tally.nulls == 1;
+      label = label || IsLabelOfTotals(fields[i]);
+      continue;
+    }
+    const bool is_sum = tally.IsSum(1, kRounding);
     if (is_sum && label && tally.terms > 2) return Verdict::kTotals;
-    single_terms |= is_sum && label;
-    others |= tally.last == Last::kNumber && label;
-    follows_gap |= is_sum && gap && tally.terms > 2;
-    if (tally.last == Last::kSum && tally.terms > 3 && !tally.has_negatives)
-      terms += tally.terms - 1;
+    (is_sum ? single_terms : others) |= label;
+    doubt |= is_sum && gap && tally.terms > 2;
+    // Each level of subtotals counts the rows once more.
+    for (const int levels : {2, 3})
+      doubt |=
+          (label || nulls >= levels) && tally.terms > 2 * levels && tally.IsSum(levels, kRounding);
+    if (tally.terms > 3 && !tally.has_negatives && tally.IsSum(1, 1e-12)) terms += tally.terms - 1;
   }
-  const bool has_rows =
-      std::ranges::any_of(tallies_, [](const Tally& one) { return one.terms > 2; });
-  const bool doubt =
-      follows_gap || (single_terms && !others) || (label && gap && has_rows) || terms >= 6;
+  doubt |= (single_terms && !others) || (label && gap && most_terms > 2) || terms >= 6;
   return doubt ? Verdict::kTotalsIfLast : Verdict::kData;
 }
 
-RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms) {
+RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms, bool may_be_last) {
   if (IsBlankRow(fields, forms)) {
     if (options_.skip_blank_rows || (fields.size() == 1 && tallies_.size() > 1))
       return Verdict::kSkipped;
@@ -201,13 +208,13 @@ RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms) {
   if (names_.size() == 1 && is_name(WithoutByteOrderMark(fields[0]), names_[0]))
     return Verdict::kHeader;
   if (tallies_.size() > 1 && IsRuleOfDashes(fields)) return Verdict::kRule;
-  bool unusual = false;
+  bool has_sum = false;
   for (size_t i = 0; i < std::min(fields.size(), tallies_.size()); ++i) {
     tallies_[i].Add(fields[i]);
-    unusual |=
-        tallies_[i].last >= Tally::Last::kNearSum || tallies_[i].last == Tally::Last::kFirstNull;
+    has_sum |= tallies_[i].IsSum(1, kRounding);
   }
-  return unusual ? JudgeSums(fields) : Verdict::kData;
+  const Verdict verdict = has_sum || may_be_last ? JudgeSums(fields) : Verdict::kData;
+  return verdict == Verdict::kTotals || may_be_last ? verdict : Verdict::kData;
 }
 
 absl::Status RowFilter::Refuse(Verdict verdict, const std::string& place, Fields fields) {
@@ -221,7 +228,7 @@ absl::Status RowFilter::Refuse(Verdict verdict, const std::string& place, Fields
   return NotData(place,
                  fields,
                  verdict == Verdict::kRule ? "a rule" : "a row of totals",
-                 "remove it, or drop the last N lines with --skip-footer N");
+                 "remove it, or give --skip-footer if it ends the file");
 }
 
 }  // namespace skep::ingest

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,22 +36,24 @@ class RowFilter {
   // `text` without the lines at its end that are no rows or, unless `at_end`, may prove to be none.
   std::string_view WithoutFooter(std::string_view text, bool at_end) const;
   // Is given each row in turn.
-  Verdict Judge(Fields fields, const FieldForm* forms);
+  Verdict Judge(Fields fields, const FieldForm* forms, bool may_be_last);
   // The error for a verdict after kSkipped.
   static absl::Status Refuse(Verdict verdict, const std::string& place, Fields fields);
 
  private:
   // A field in the rows so far.
   struct Tally {
-    enum class Last : uint8_t { kText, kNull, kFirstNull, kNumber, kNearSum, kSum };
+    using Amount = std::array<double, 2>;  // with a decimal point and with a comma
 
-    std::array<double, 2> sums = {};  // with a decimal point and with a comma
-    int64_t terms = 0;                // other than zero
-    bool has_nulls = false;
+    Amount above = {};           // the sum, without the last row
+    std::optional<Amount> last;  // unless it is no number
+    int64_t terms = 0;           // other than zero, with the last row
+    int64_t nulls = 0;
     bool has_negatives = false;
-    Last last = Last::kText;
 
     void Add(std::string_view field);
+    // Whether the rows above add up to `times` the last.
+    bool IsSum(int times, double tolerance) const;
   };
 
   bool KeepsBlankRows() const;

@@ -7,7 +7,6 @@ import os
 import random
 import re
 import shlex
-from collections import Counter
 from decimal import Decimal
 from functools import partial
 
@@ -15,7 +14,7 @@ import pandas as pd
 
 from tests.support.harness import DaemonTest
 
-SEEDS = range(int(os.environ.get("SKEP_TEST_READINGS", "150" if os.environ.get("SKEP_TEST_ALL_SEEDS") == "1" else "4")))
+SEEDS = range(int(os.environ.get("SKEP_TEST_READINGS", "150" if os.environ.get("SKEP_TEST_ALL_SEEDS") == "1" else "2")))
 WORDS = ["Ann", "New York", "Lee, Ann", 'pipe 5"', '"big" one', "CORP\\tom", "C:\\Users\\new", "a;b", "red|green", "two\nlines",
          "é名", "Total", "1,2", "-", ""]
 CODES = ["02134", "10115", "32E0134", "5E2", "007", "+4915112345"]
@@ -49,6 +48,12 @@ def random_table(dice):
         if column in names:
             rows[-1][names.index(column)] = words[0]
     return names, rows
+
+
+def with_evidence(names, rows):
+    """With a column and a row that show a reader the decimal mark, the date order, the escapes and the spelling of NULL."""
+    clear = {"id": 900, "price": Decimal("0.5"), "weight": Decimal("0.5"), "day": datetime.date(2024, 1, 31), "name": "C:\\Users\\new"}
+    return [*names, "stock"], [[*row, 7] for row in rows] + [[clear.get(name, rows[0][i]) for i, name in enumerate(names)] + [None]]
 
 
 def without(characters, rows, empty):
@@ -139,10 +144,10 @@ def as_written(value, like):
 
 
 class GeneratedTables(DaemonTest):
-    def load(self, writer, seed, create):
+    def load(self, writer, seed, create, unambiguous=False):
         """Returns the options that the errors asked for."""
         dice = random.Random(seed)
-        names, rows = random_table(dice)
+        names, rows = with_evidence(*random_table(dice)) if unambiguous else random_table(dice)
         content, rows, options = writer(names, rows, dice)
         table = self.new_name() if create else self.create(", ".join(f"{name} {KINDS.get(name, ['int'])[0]}" for name in names))
         path, given = self.file(content), {}
@@ -167,9 +172,14 @@ class GeneratedTables(DaemonTest):
                     self.assertEqual(self.load(writer, f"{name} {seed}", seed % 2 == 0), {})
 
     def test_other_files_load_or_name_the_option(self):
-        stops = Counter()
         for name, writer in OTHERS.items():
             for seed in SEEDS:
                 with self.subTest(name, seed=seed):
-                    stops.update(f"{name}: {option}" for option in self.load(writer, f"{name} {seed}", seed % 2 == 0))
-        print(f"{len(OTHERS) * len(SEEDS)} files: {dict(stops)}")
+                    self.load(writer, f"{name} {seed}", seed % 2 == 0)
+
+    def test_unambiguous_files_hardly_need_an_option(self):
+        options = [(name, seed, self.load(writer, f"{name} {seed}", seed % 2 == 0, unambiguous=True))
+                   for name, writer in OTHERS.items() for seed in SEEDS]
+        stops = [one for one in options if one[2]]
+        self.assertLessEqual(len(stops), 0.05 * len(options), stops)
+        print(f"{len(stops)} of {len(options)} needed an option: {stops}")

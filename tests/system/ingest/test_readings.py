@@ -57,6 +57,8 @@ class Layout(ReadingTest):
             (NEW, "region,2023,2024\nnorth,5,7\n", "line 1",
              {"--header-rows 1": [["north", 5, 7]], "--no-header": [["region", 2023, 2024], ["north", 5, 7]]}),
             (NEW, "ann\toslo\nbob\t\\N\n", "line 1", {"--header-rows 1": [["bob", None]], "--no-header": [["ann", "oslo"], ["bob", None]]}),
+            (NEW, "Account:,Checking\nOwner:,Ann\n\nday,amount\n2024-01-01,5.5\n", "line 4", {"--skip-lines 3": [["2024-01-01", 5.5]]}),
+            (NEW, "name,\nann,x\nbob,\n", "line 2", {"--ignore-extra-columns": [["ann"], ["bob"]]}),
             (AMOUNTS, "area,2023,2024\nnorth,5,7\n", "no header", {"--no-header": [["area", 2023, 2024], ["north", 5, 7]]}),
         ])
 
@@ -101,6 +103,8 @@ class Nulls(ReadingTest):
             (TEXT, "k,s\n,\\N\n", [[None, "\\N"]]),
             (TEXT, "1\t\n2\t\\N\n", [[1, ""], [2, None]]),
             (TEXT, "k|s\n-|-\n1|\n2|NULL\n\n(2 rows affected)\n", [[1, ""], [2, None]]),
+            (TEXT, '"k","s"\nNA,NA\n3,"NA"\n', [[None, None], [3, "NA"]], "--null", "NA"),
+            (TEXT, 'k,s\n1,"NULL"\n2,NULL\n', [[1, "NULL"], [2, None]], "--null", "NULL"),
             ("k int", "k\n1\n\n3\n\n", [[1], [None], [3], [None]]),
             ("k int", "k\n1\n3\n\n\n", [[1], [3]]),
             (TEXT, "k,s\n1,\n,\n,a\n", [[1, None], [None, None], [None, "a"]]),
@@ -114,6 +118,13 @@ class Nulls(ReadingTest):
             (TEXT, "1\t\n", "line 1", {"--null '\\N'": [[1, ""]], "--null ''": [[1, None]]}, "--no-header"),
             ("b binary", "b\naGk/\n", "line 2", {"--binary base64": [["base64:aGk/"]], "--binary text": [["base64:YUdrLw=="]]}),
         ])
+
+    def test_the_files_of_one_load_agree(self):
+        shown, unshown = self.file("k,s\nNULL,x\n"), self.file("k,s\n2,NULL\n")
+        self.ctl("ingest", table := self.create(TEXT), shown, unshown)
+        self.fails("--null NULL", "ingest", table, unshown, shown)
+        self.ctl("ingest", table, shown, self.file("k,s\n,NULL\n"))
+        self.assertEqual([row["s"] for row in self.read(table)], ["x", None, "x", "NULL"])
 
 
 class Conventions(ReadingTest):
@@ -144,6 +155,7 @@ class RowsThatAreNoData(ReadingTest):
             (NEW, "a,b\n1,10\n2,20\n3,30\n", [[1, 10], [2, 20], [3, 30]]),
             (AMOUNTS, SALES + "Total,3,50\n", [*SOLD, ["Total", 3, 50]]),
             (NEW, "a,b\nx,y\n-,-\n", [["x", "y"], ["-", "-"]]),
+            (NEW, "name,phone\nann,unknown\nbob,555\n", [["ann", "unknown"], ["bob", "555"]]),
             (NEW, "code,n\nabc,1\n12,2\n13,3\n", [["abc", 1], ["12", 2], ["13", 3]]),
         ])
 
@@ -170,6 +182,14 @@ class RowsThatAreNoData(ReadingTest):
             (STRINGS, "a,b\nx,y\n", "line 1", {"--keep-all-rows": [["a", "b"], ["x", "y"]]}, "--no-header"),
         ])
 
+    def test_totals_of_reports(self):
+        self.check_stops([(NEW, text, "totals", {}) for text in [
+            "region,sum\nEast,10\nEast Total,10\nWest,7\nWest,9\nWest Total,16\nGrand Total,26\n",
+            "region,city,sum\nEast,a,12.5\nEast,b,3\nEast,,15.5\nWest,c,7\nWest,,7\n,,22.5\n",
+            "labels,amount\nEast,25\nann,10\nbob,15\nWest,7\ncy,7\nGrand Total,32\n",
+            "name,amount\na,100.00\nb,(15.50)\nc,8.00\nTotal,92.50\n", "name;amount\na;10,00\nb;15,50-\nc;8,00\nSumme;2,50\n",
+            "name,share\na,50%\nb,30%\nc,20%\nTotal,100%\n"]])
+
     def test_totals_leave_no_table_and_are_in_no_commit(self):
         path, table = self.file(SALES + ",11,67\n"), self.new_name()
         self.fails("totals", "ingest", table, path, "--create")
@@ -192,6 +212,9 @@ class NewTypes(ReadingTest):
                     done = self.try_ctl("ingest", "d.none", *map(self.file, files), "--create", "--dry-run")
                     self.assertEqual((done.returncode, done.stderr), (0, f"would create d.none (v {expected}, pad string)\n"))
 
+    def test_a_time_is_not_moved_or_cut(self):
+        self.check_loads([(NEW, f"at\n{text}\n", [[text]]) for text in ("2024-01-01 23:59:60", "2024-01-01 10:00:00.1234567891")])
+
     def test_a_late_date_decides_the_order(self):
         rows = self.values(NEW, "day,pad\n" + f"01/02/2024,{'x' * 2000}\n" * 600 + "13/02/2024,x\n")
         self.assertEqual(rows[0][0], "2024-02-01")
@@ -202,7 +225,7 @@ class NewTypes(ReadingTest):
         self.assertEqual(done.stderr, "would create d.none (n double, pad string, more struct<a:array<bigint>>)\n")
 
     def test_a_later_value_of_a_stream_must_fit(self):
-        for first, late in ("10115", "02134"), ("500", "5E2"), ("0.5", "12345678901234567"), ("true", "1"):
+        for first, late in ("10115", "02134"), ("0.5", "5E2"), ("0.5", "12345678901234567"), ("true", "1"):
             table = self.new_name()
             with subprocess.Popen([SKEPCTL, "ingest", table, "--create", "--commit-every", "1"], env=self.env,
                                   stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as stream:
