@@ -154,7 +154,8 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenFileSource(fs::FileSystem& fs,
                                                           const std::string& path,
                                                           FileFormat format,
                                                           const SourceOptions& options) {
-  SKEP_ASSIGN_OR_RETURN(auto data_format, format::MakeDataFormat(fs, format, {}));
+  const Properties properties = {{"avro.proleptic.gregorian.default", "true"}};
+  SKEP_ASSIGN_OR_RETURN(auto data_format, format::MakeDataFormat(fs, format, properties));
   auto reader = data_format->OpenReader(path, {});
   if (!reader.ok()) return AsInputStatus(reader.status());
   return std::make_unique<FileSource>(

@@ -156,6 +156,17 @@ absl::StatusOr<std::string> SchemaForColumns(const std::string& path,
   return FormatAvroSchema(columns);
 }
 
+// Avro's calendar is the Gregorian one. Hive's is not unless the file says so, and nor is Spark
+// 2's.
+bool HasHybridCalendar(const AvroBlockReader& file, const Properties& properties) {
+  if (file.metadata().contains("writer.proleptic"))
+    return file.Metadata("writer.proleptic") != "true";
+  return PropertyIgnoreCase(properties, "avro.proleptic.gregorian.default") != "true" ||
+         file.metadata().contains(kWriterZoneKey) ||
+         file.metadata().contains("org.apache.spark.legacyDateTime") ||
+         file.Metadata("org.apache.spark.version").starts_with("2.");
+}
+
 class AvroFormat final : public DataFormat {
  public:
   AvroFormat(fs::FileSystem& fs, Properties properties)
@@ -165,7 +176,7 @@ class AvroFormat final : public DataFormat {
       const std::string& path, const std::vector<Column>& table_columns) override {
     SKEP_ASSIGN_OR_RETURN(AvroBlockReader blocks, AvroBlockReader::Open(fs_, path));
     SKEP_ASSIGN_OR_RETURN(AvroSchema schema, ParseAvroSchema(path, blocks.Metadata("avro.schema")));
-    StoredTime time{.hybrid = blocks.Metadata("writer.proleptic") != "true"};
+    StoredTime time{.hybrid = HasHybridCalendar(blocks, properties_)};
     SKEP_ASSIGN_OR_RETURN(
         time.zone,
         ZoneOfFile(blocks.Metadata(kWriterZoneKey), blocks.Metadata(kLegacyZoneKey), properties_));

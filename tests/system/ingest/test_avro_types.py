@@ -1,6 +1,10 @@
 """Avro's logical types, as fastavro writes them, in ingest and in Avro tables."""
 
+import datetime
+import io
 import json
+
+import fastavro
 
 from tests.support.avro_types import LOGICAL_VALUES, avro_file, big_decimal, logical, record
 from tests.support.harness import DaemonTest
@@ -36,6 +40,13 @@ class AvroTypes(DaemonTest):
         self.assertEqual({name: column for name, column, _ in described}, COLUMNS)
         self.ctl("ingest", table, path)
         self.assert_rows(table, READ * 2)
+
+    def test_early_dates_are_in_the_calendar_of_their_writer(self):
+        schema = record("Row", day=logical("int", "date"))
+        for metadata, expected in ({}, "0001-01-01"), ({"writer.time.zone": "UTC"}, "0001-01-03"), ({"writer.proleptic": "false"}, "0001-01-03"):
+            fastavro.writer(out := io.BytesIO(), schema, [{"day": datetime.date(1, 1, 1)}], metadata=metadata)
+            self.ctl("ingest", table := self.new_name(), self.file(out.getvalue()), "--create")
+            self.assert_rows(table, [{"day": expected}])
 
     def test_nested_values_are_kept(self):
         inner = record("Inner", **{name: ["null", of] for name, of in TYPES.items()})
