@@ -5,6 +5,8 @@ though, and cuts long strings as Hive does.
 """
 
 import datetime
+import math
+import numbers
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Protocol, TypeAlias
@@ -42,6 +44,9 @@ def open_data(data: Data, *, keep_labels: bool = False) -> pa.RecordBatchReader:
         return _from_pandas(data, keep_labels).to_reader()
     if _is_a(data, "polars", "LazyFrame"):
         data = data.collect()  # type: ignore[union-attr]
+    for name, dtype in data.schema.items() if _is_a(data, "polars", "DataFrame") else ():  # type: ignore[union-attr]
+        if dtype.is_object():  # Polars would export the objects' addresses
+            raise invalid(f"column {name} holds Python objects; convert them with map_elements", column=name)
     if hasattr(data, "__arrow_c_stream__"):
         return pa.RecordBatchReader.from_stream(data)
     if hasattr(data, "__arrow_c_array__"):
@@ -81,19 +86,21 @@ def _from_pandas(frame: Any, keep_labels: bool) -> pa.Table:
     except (pa.ArrowInvalid, pa.ArrowTypeError, OverflowError) as error:
         raise invalid("; ".join(map(str, error.args))) from error
     for index, (field, (_, values)) in enumerate(zip(table.schema, frame.items())):
-        if values.dtype == object and pa.types.is_temporal(field.type):
-            _check_alike(field, [value for value in values.dropna() if isinstance(value, datetime.datetime)])
-        if values.dtype == object and (exact := _exact_type(field.type, values)) != field.type:
+        if values.dtype == object and (exact := _exact_type(field.type, values, f"column {field.name}")) != field.type:
             table = table.set_column(index, field.name, _exact_array(values, exact, f"column {field.name}"))
     return table
 
 
-def _check_alike(field: pa.Field, times: list[datetime.datetime]) -> None:
-    """pyarrow takes the type of a column's first value, and cuts or shifts the others to fit it."""
-    if pa.types.is_date(field.type) and any(time.timetz() != datetime.time() for time in times):
-        raise invalid(f"column {field.name} mixes dates and times; convert it with pandas.to_datetime", column=field.name)
+def _check_alike(inferred: pa.DataType, values: list[Any], what: str) -> None:
+    """pyarrow takes the type of the first date or time, cuts or shifts the others to fit it, and counts numbers from 1970."""
+    others = [value for value in values if type(value) is not datetime.date and type(value).__name__ != "NaTType"]
+    times = [value for value in others if isinstance(value, datetime.datetime)]
+    if len(times) < len(others) and any(isinstance(value, numbers.Real) and not math.isnan(value) for value in others):
+        raise invalid(f"{what} mixes dates and numbers; use None for a missing date")
+    if pa.types.is_date(inferred) and any(time.timetz() != datetime.time() for time in times):
+        raise invalid(f"{what} mixes dates and times; convert it with pandas.to_datetime")
     if len({time.tzinfo is None for time in times}) > 1:
-        raise invalid(f"column {field.name} mixes times with and without a zone; give each one", column=field.name)
+        raise invalid(f"{what} mixes times with and without a zone; give each one")
 
 
 def to_array(value: object) -> pa.Array:
@@ -101,22 +108,23 @@ def to_array(value: object) -> pa.Array:
     if isinstance(value, pa.Scalar):
         return pa.repeat(value, 1)
     array = pa.array([value])
-    exact = _exact_type(array.type, [value])
+    exact = _exact_type(array.type, [value], "a value")
     return array if exact == array.type else _exact_array([value], exact, "a value")
 
 
-def _exact_type(inferred: pa.DataType, values: Iterable[Any]) -> pa.DataType:
+def _exact_type(inferred: pa.DataType, values: Iterable[Any], what: str) -> pa.DataType:
     """Corrects the type that pyarrow infers for Python objects, which drops the nanoseconds of a pandas.Timestamp."""
-    if "timestamp" not in str(inferred):
+    if "timestamp" not in str(inferred) and "date32" not in str(inferred):
         return inferred
     if pa.types.is_struct(inferred):
         records = [dict(value) for value in values if isinstance(value, Iterable)]
         return pa.struct(
-            field.with_type(_exact_type(field.type, [record.get(field.name) for record in records])) for field in inferred
+            field.with_type(_exact_type(field.type, [record.get(field.name) for record in records], what)) for field in inferred
         )
     if pa.types.is_list(inferred):
         elements = (element for value in values if isinstance(value, Iterable) for element in value)
-        return pa.list_(_exact_type(inferred.value_type, elements))
+        return pa.list_(_exact_type(inferred.value_type, elements, what))
+    _check_alike(inferred, values := list(values), what)
     has_nanoseconds = any(getattr(value, "nanosecond", 0) > 0 for value in values)
     return pa.timestamp("ns", inferred.tz) if has_nanoseconds else inferred
 

@@ -22,12 +22,16 @@ _COMPARISON = re.compile(r'\((\w+) (==|<=?|>=?) ("[^"\\]*"|-?\d[\d :.Z-]*)\)')
 class Dataset(pyarrow.dataset.FileSystemDataset):  # type: ignore[misc]
     """All that scans a dataset calls `scanner`. What reads its fragments instead fails on an empty file."""
 
-    def __init__(self, rows: Rows) -> None:
+    def __init__(self, rows: Rows, filter: Any = None) -> None:
         format = pyarrow.dataset.IpcFileFormat()
         super().__init__([format.make_fragment(pa.py_buffer(b""))], rows.schema, format)
-        self._rows = rows
+        self._rows, self._filter = rows, filter
+
+    def filter(self, expression: Any) -> "Dataset":
+        return Dataset(self._rows, expression if self._filter is None else self._filter & expression)
 
     def scanner(self, columns: Any = None, filter: Any = None, **options: Any) -> Any:
+        filter = self._filter if filter is None else self.filter(filter)._filter
         # Arrow shows the parts of an expression only as text.
         text = "" if filter is None else str(filter)
         is_conjunction = re.fullmatch(r"([()]| and )*", _COMPARISON.sub("", text))

@@ -13,7 +13,7 @@ import pyarrow as pa
 
 from skep import _native
 from skep._conditions import Condition
-from skep._errors import Error, UnreadFileWarning, choose
+from skep._errors import Error, UnreadFileWarning, choose, invalid
 from skep._preview import Preview
 
 if TYPE_CHECKING:
@@ -106,6 +106,8 @@ class Rows:
         """Collects all rows and writes them to a Parquet file. `options` go to `pyarrow.parquet.write_table`."""
         import pyarrow.parquet
 
+        if repeated := [name for name in self.schema.names if self.schema.names.count(name) > 1]:  # pandas and Polars refuse the file
+            raise invalid(f"several columns are named {repeated[0]}; rename them with AS", column=repeated[0])
         pyarrow.parquet.write_table(self.to_arrow(), path, **options)
 
     def _narrow(self, columns: list[str], where: list[Condition]) -> "Rows":

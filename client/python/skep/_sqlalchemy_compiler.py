@@ -132,6 +132,9 @@ class StatementCompiler(compiler.SQLCompiler):
         return self._sum(binary, " - ", (binary.left, binary.right), options)
 
     def visit_floordiv_binary(self, binary: Any, operator: Any, **options: Any) -> str:
+        if any(isinstance(term.type, sqltypes.Float) for term in (binary.left, binary.right)):  # Hive's floor ends at the largest BIGINT
+            quotient = self._generate_generic_binary(binary, " / ", **options)
+            return f"if(abs({quotient}) < 1e18, floor({quotient}), {quotient})"
         if not (_has_type(binary.left, sqltypes.Integer) and _has_type(binary.right, sqltypes.Integer)):
             return str(super().visit_floordiv_binary(binary, operator, **options))
         # Hive divides integers as doubles, which have too few digits.

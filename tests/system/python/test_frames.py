@@ -181,12 +181,26 @@ class ValueTest(FrameTest):
                                ("several columns", pd.DataFrame({"a": [1], "A": [2]})),
                                ("mixes dates and times", pd.DataFrame({"a": [day, noon]})),
                                ("with and without a zone", pd.DataFrame({"a": [noon, noon.replace(tzinfo=UTC)]})),
+                               ("mixes dates and times", pd.DataFrame({"a": [[day, noon]]})),
+                               ("with and without a zone", pd.DataFrame({"a": [{"t": noon}, {"t": noon.replace(tzinfo=UTC)}]})),
+                               ("mixes dates and numbers", pd.DataFrame({"a": [day, None]}).fillna(0)),
+                               ("mixes dates and numbers", pd.DataFrame({"a": [noon, 45000]})),
                                ("too large", pd.DataFrame({"a": [2**70]})),
                                ("no type for column a", pd.DataFrame({"a": [pd.Timedelta(1)]})),
                                ("shows its type", pd.DataFrame({"a": [None]}))):
             with self.subTest(pattern):
                 self.assert_refused(pattern, self.new_name(), frame)
         self.assertEqual(self.values(self.made(pd.DataFrame({"k": [day, noon.replace(hour=0)]}))), ["2026-01-01"] * 2)
+
+    def test_a_missing_date_is_not_a_number(self):
+        table = self.made(pd.DataFrame({"k": [datetime.date(2026, 1, 1), None, np.nan, pd.NaT, pd.NA]}))
+        self.assertEqual(self.rows(table), [("2026-01-01",)] + [(None,)] * 4)
+
+    def test_an_object_is_not_stored_as_its_address(self):
+        frame = pl.DataFrame({"k": pl.Series([range(2)], dtype=pl.Object)})
+        for objects in (frame, frame.lazy()):
+            self.assert_refused("map_elements", self.new_name(), objects)
+        self.assertEqual(self.values(self.made(frame.select(pl.col("k").map_elements(str, pl.String)))), ["range(0, 2)"])
 
     def test_a_period_is_not_stored_as_its_number(self):
         periods = pd.DataFrame({"k": pd.period_range("2026", periods=1, freq="M")})

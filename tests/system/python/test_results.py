@@ -66,6 +66,8 @@ class LazyTest(PackageTest):
         self.assertEqual(dataset.count_rows(filter=~(pc.field("k") > 1)), 1)
         self.assertEqual(dataset.to_table(columns=["s"], filter=pc.field(0) == 1).to_pydict(), {"s": ["a"]})
         self.assertEqual(dataset.to_table(columns={"n": pc.field("k") * 2}, filter=pc.field("s") == "a").to_pydict(), {"n": [2]})
+        middle = dataset.filter(pc.field("k") > 1).filter(pc.field("k") < 4)
+        self.assertEqual((middle.count_rows(), duckdb.from_arrow(middle).filter("k <> 2").select("k").fetchall()), (2, [(3,)]))
 
     def test_columns_and_comparisons_are_pushed_down(self):
         lazy, dataset = self.rows.to_lazy_frame(), self.rows.to_dataset()
@@ -138,6 +140,12 @@ class ParquetTest(PackageTest):
             self.assert_same(pq.read_table(self.directory / "rows.parquet"))
         self.session.read(self.name, where=[("k", ">", 2)]).to_parquet(self.directory / "rows.parquet")
         self.assertEqual(pq.read_table(self.directory / "rows.parquet").shape, (0, 6))
+
+    def test_columns_of_one_name_are_refused(self):
+        path = self.directory / "rows.parquet"
+        self.assertRaisesRegex(skep.InvalidArgumentError, "with AS", self.session.sql("SELECT 1 AS k, 2 AS k").to_parquet, path)
+        self.session.sql("SELECT 1 AS k, 2 AS n").to_parquet(path)
+        self.assertEqual(pl.read_parquet(path).rows(), [(1, 2)])
 
     def test_nanoseconds_are_kept_or_stop_the_export(self):
         self.session.write(name := self.new_name(), frame := pd.DataFrame({"t": [pd.Timestamp(1, tz="UTC")]}))

@@ -185,7 +185,7 @@ class Dialect(PackageTest):
                  (sa.extract("day", at - (noon - 50 * hour)), 2), (sa.literal(instant) + hour, instant + hour),
                  (sa.literal(day) - noon.date(), 58), (sa.literal(day) + datetime.timedelta(days=1), datetime.datetime(2026, 3, 2)),
                  (sa.literal(big) // 2, big // 2), (sa.literal(-big) // (big - 1), -2), (sa.literal(1).bitwise_lshift(40), 2**40),
-                 (-sa.literal(-5, literal_execute=True), 5),
+                 (-sa.literal(-5, literal_execute=True), 5), (sa.literal(-1e20) // 2, -5e19), (-7 // (sa.literal(1.5) + 0.5) * 2, -8),
                  *((sa.literal(value, literal_execute=True), value) for value in (day, noon, instant))]
         with self.engine().connect() as connection:
             for expression, expected in cases:
