@@ -51,6 +51,14 @@ class FileSource final : public RowSource {
       const std::string name = NormalizeColumnName(column.name);
       if (!is_first && !table.indices.contains(name)) continue;
       std::optional<HiveType>& type = table.Field(name, name).declared;
+      if (type && IsTimeType(*type) != IsTimeType(column.type) && !IsTextType(*type) &&
+          !IsTextType(column.type))
+        return InputError(
+            name_,
+            fmt::format("`{}` is {}, but {} in an earlier file; create the table first",
+                        Printable(name),
+                        column.type.ToString(),
+                        type->ToString()));
       if (!type || column.type.kind == TypeKind::kString) type = WithoutZones(column.type);
     }
     return absl::OkStatus();

@@ -85,7 +85,17 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(input->FillSample(4096, 1));
   const std::string_view head = input->text().substr(0, 4096);
   const FileFormat binary = BinaryFormatOf(options.format, head);
-  if (binary != FileFormat::kText && binary != FileFormat::kOther) {
+  const bool is_binary = binary != FileFormat::kText && binary != FileFormat::kOther;
+  const bool delimited = !options.header && head.find_first_of("\t\x01") < head.find('\n');
+  const bool is_json =
+      options.format == InputFormat::kJsonLines ||
+      (options.format == InputFormat::kDetect && LooksLikeJson(head) && !delimited);
+  if ((is_binary || is_json) &&
+      (options.skip_lines > 0 || options.skip_footer > 0 || options.header_rows > 1))
+    return InputError(
+        input->name(),
+        "is not delimited text, so --skip-lines, --header-rows and --skip-footer do not apply");
+  if (is_binary) {
     if (input->is_plain_file()) return OpenFileSource(fs, path, binary, options);
     return InputError(
         input->name(),
@@ -101,11 +111,7 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
                       "such as UTF-16LE. If its compression is not gzip, bzip2, "
                       "zstd, xz or lz4, decompress it. From SQL Server, export with bcp -c");
   }
-  const bool delimited = !options.header && head.find_first_of("\t\x01") < head.find('\n');
-  if (options.format == InputFormat::kJsonLines ||
-      (options.format == InputFormat::kDetect && LooksLikeJson(head) && !delimited)) {
-    return MakeJsonSource(std::move(input), options);
-  }
+  if (is_json) return MakeJsonSource(std::move(input), options);
   const bool tabs = options.format == InputFormat::kTsv && options.delimiter == 0;
   return MakeCsvSource(std::move(input), tabs ? '\t' : options.delimiter, options);
 }

@@ -31,10 +31,6 @@ bool HoldsBytes(const HiveType& type) {
   return type.kind == TypeKind::kBinary || std::ranges::any_of(type.children, HoldsBytes);
 }
 
-bool IsTimeType(const HiveType& type) {
-  return type.kind >= TypeKind::kDate && type.kind <= TypeKind::kTimestampLocalTz;
-}
-
 bool IsOneOf(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::ranges::any_of(words, [&](auto word) { return AsciiEqualsIgnoreCase(text, word); });
 }

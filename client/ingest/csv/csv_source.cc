@@ -79,8 +79,7 @@ class CsvSource final : public TextSource {
       if (!lines_.empty() && (totals_.ok() || !text.empty())) break;
       if (input_->at_end() && text.empty()) {
         SKEP_RETURN_IF_ERROR(totals_);
-        SKEP_RETURN_IF_ERROR(survey_ ? CheckCommas()
-                                     : nulls_->Finish(input_->name(), *target_.nulls));
+        SKEP_RETURN_IF_ERROR(nulls_->Finish(input_->name(), *target_.nulls));
         return nullptr;
       }
       SKEP_ASSIGN_OR_RETURN(const bool goes_on, GetPast(block.stop));
@@ -187,7 +186,10 @@ class CsvSource final : public TextSource {
   absl::Status SkipLines() {
     for (int32_t line = 0; line < options_.skip_lines; ++line) {
       SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 1));
-      Consume(input_->text().find('\n') + 1);
+      const std::string_view text = input_->text();
+      const size_t end = std::min(text.find_first_of("\r\n"), text.size());
+      input_->Consume(std::min(end + (text.substr(end, 2) == "\r\n" ? 2 : 1), text.size()));
+      ++line_;
     }
     return input_->FillSample(kConventionSampleBytes, 1);
   }
@@ -238,16 +240,16 @@ class CsvSource final : public TextSource {
             format::QuotedValue(text.substr(0, text.find_first_of("\r\n"))) +
             (text.starts_with('\'') ? ". From Beeline, export with --outputformat=tsv2" : "") +
             ". If that is a header, correct its names or give --delimiter or --skip-lines. Give "
-            "--no-header if it "
-            "is a row");
+            "--no-header if it is a row");
   }
 
   // Of a new table.
   absl::Status NameColumns() {
     const std::string_view line = TrimBlanks(input_->text().substr(0, input_->text().find('\n')));
-    if (reading_.header && line.starts_with('[') && format::ParseJson(line, kMaxJsonValues).ok()) {
+    if (reading_.header && line.find_first_of("[{") == 0 &&
+        format::ParseJson(line, kMaxJsonValues).ok()) {
       return InputError(input_->name(),
-                        "begins with a JSON array, which names no columns; each line must hold one "
+                        "begins with JSON, which names no columns; each line must hold one "
                         R"(object, as pandas writes with orient="records", lines=True)");
     }
     for (size_t i = 0; i < reading_.first_row.size(); ++i) {
@@ -338,30 +340,12 @@ class CsvSource final : public TextSource {
     reading_.marks_nulls = nulls_->marks_nulls();
     values_.Start(target_, values);
     filter_.emplace(reading_, options_, names, rows > 0 && std::ranges::count(filled, rows) > 0);
-    for (size_t i = 0; survey_ && i < survey_->fields.size(); ++i) {
-      survey_->fields[i].values.Impose(options_.decimal_mark);
-      if (reading_.parse.delimiter == ',' && options_.decimal_mark == DecimalMark::kDetect)
-        survey_->fields[i].values.TakeCommasForText();
-    }
+    for (size_t i = 0; survey_ && i < survey_->fields.size(); ++i)
+      survey_->fields[i].values.Begin(reading_, options_.decimal_mark);
   }
 
   bool IsNullRow(Fields fields, const FieldForm* forms) const {
     return fields.size() > 1 && IsRowOfNulls(fields, forms) && !reading_.marks_nulls;
-  }
-
-  // Spreadsheets write decimal commas between tabs, and databases write lists there.
-  absl::Status CheckCommas() const {
-    if (options_.decimal_mark != DecimalMark::kDetect || reading_.parse.delimiter == ';' ||
-        (reading_.header && reading_.has_returns && !reading_.from_client))
-      return absl::OkStatus();
-    for (const FieldEvidence& field : survey_->fields) {
-      if (field.values.MayBeLists())
-        return InputError(input_->name(),
-                          fmt::format("values of `{}` such as 1,5 can be numbers or text; give "
-                                      "--decimal comma for 1.5, or --decimal point to keep them",
-                                      field.name));
-    }
-    return absl::OkStatus();
   }
 
   absl::Status SetUpHiveText() {
@@ -403,7 +387,7 @@ class CsvSource final : public TextSource {
       if (verdict != Verdict::kData || !totals_.ok())
         totals_ = verdict == Verdict::kData ? absl::OkStatus()
                                             : RowFilter::Refuse(verdict, Line(line), fields);
-      if (verdict != Verdict::kData && verdict != Verdict::kTotalsIfLast) return totals_;
+      if (verdict > Verdict::kSkipped && verdict < Verdict::kTotalsIfLast) return totals_;
       const absl::Status status = AppendRow(fields, block.Forms(row), line, valid_utf8);
       if (!status.ok()) return totals_.ok() ? status : totals_;
     }

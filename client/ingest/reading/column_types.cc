@@ -80,6 +80,16 @@ bool Survives(std::string_view text, DecimalMark mark, const HiveType& type) {
                         .value_or(""));
 }
 
+// Between commas, "1,5" is more likely a list. Between tabs, spreadsheets write numbers so and
+// databases write lists.
+void ValueEvidence::Begin(const Reading& reading, DecimalMark given) {
+  Impose(given);
+  facts_ |= reading.parse.delimiter == ';' ? kSemicolons : kOtherDelimiters;
+  if (given != DecimalMark::kDetect || reading.parse.delimiter == ';') return;
+  if (reading.parse.delimiter == ',') facts_ |= kCommasAreText;
+  if (!reading.header || !reading.has_returns || reading.from_client) facts_ |= kCommasInDoubt;
+}
+
 void ValueEvidence::Numbers::Add(std::string_view number, size_t point) {
   floating |= point < number.size();
   digits = std::max(digits, point);
@@ -154,7 +164,6 @@ void ValueEvidence::Add(const format::JsonValue& value) {
     facts_ |= kNotBoolean;
     if (value.text != "NaN" && value.text != "Infinity" && value.text != "-Infinity")
       Impose(DecimalMark::kComma);
-    if (IsWordForNull(value.text)) return;
   } else {
     facts_ |= kDigits | kFraction;  // JSON's numbers are no codes
     if (value.text.find('E') != std::string::npos) return Add(AsciiLower(value.text));
@@ -190,7 +199,8 @@ HiveType ValueEvidence::Type() const {
 
 Convention ValueEvidence::Shown() const {
   Convention shown;
-  if (numbers_[0].impossible != numbers_[1].impossible)
+  const bool has_one_writer = !(facts_ & kSemicolons) || !(facts_ & kOtherDelimiters);
+  if (has_one_writer && numbers_[0].impossible != numbers_[1].impossible)
     shown.mark = numbers_[0].impossible ? DecimalMark::kComma : DecimalMark::kPoint;
   if (!(facts_ & kNotDayFirst) != !(facts_ & kNotMonthFirst))
     shown.order = facts_ & kNotDayFirst ? DateOrder::kMonthFirst : DateOrder::kDayFirst;
@@ -198,7 +208,8 @@ Convention ValueEvidence::Shown() const {
 }
 
 bool ValueEvidence::MayBeLists() const {
-  return numbers_[0].impossible && (facts_ & kComma) && !(facts_ & kCommaAndPoint) && NumberType();
+  return (facts_ & kCommasInDoubt) && numbers_[0].impossible && (facts_ & kComma) &&
+         !(facts_ & kCommaAndPoint) && NumberType();
 }
 
 FieldEvidence& FieldEvidence::Field(const std::string& key, std::string_view field_name) {
@@ -211,6 +222,11 @@ absl::StatusOr<HiveType> FieldEvidence::Type() const {
   constexpr uint8_t kArray = 1 << static_cast<int>(format::JsonValue::Kind::kArray);
   constexpr uint8_t kObject = 1 << static_cast<int>(format::JsonValue::Kind::kObject);
   if (declared) return *declared;
+  if (values.MayBeLists()) {
+    return InputError("`" + Printable(name) + "`",
+                      "its values such as 1,5 can be numbers or text; give --decimal comma for "
+                      "1.5, or --decimal point to keep them");
+  }
   if (!(json_kinds & (kArray | kObject))) return values.Type();
   if (json_kinds != kArray && json_kinds != kObject) {
     return InputError("`" + Printable(name) + "`",

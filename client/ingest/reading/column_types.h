@@ -13,6 +13,7 @@
 #include <absl/status/statusor.h>
 
 #include "client/ingest/reading/conventions.h"
+#include "client/ingest/reading/reading.h"
 #include "storage/format/text/json_value.h"
 #include "storage/format/value_text.h"
 #include "storage/model/hive_type.h"
@@ -22,6 +23,10 @@ namespace skep::ingest {
 // Whether any text can be a value of the type.
 inline bool IsTextType(const HiveType& type) {
   return format::IsCharacterType(type) || type.kind == TypeKind::kBinary;
+}
+
+inline bool IsTimeType(const HiveType& type) {
+  return type.kind >= TypeKind::kDate && type.kind <= TypeKind::kTimestampLocalTz;
 }
 
 // Whether it is a number, a time or a boolean, rather than a name.
@@ -37,8 +42,8 @@ class ValueEvidence {
  public:
   void Add(std::string_view text);  // not NULL
   void Add(const format::JsonValue& value);
-  // Numbers such as 1,5 or 1,234 stay text from now on, as they may be lists.
-  void TakeCommasForText() { facts_ |= kCommasAreText; }
+  // Before the values of a delimited file.
+  void Begin(const Reading& reading, DecimalMark given);
   void Impose(DecimalMark mark) {
     numbers_[mark == DecimalMark::kPoint].impossible |= mark != DecimalMark::kDetect;
   }
@@ -69,6 +74,9 @@ class ValueEvidence {
     kNotMonthFirst = 1 << 12,
     kTime = 1 << 13,
     kClock = 1 << 14,
+    kCommasInDoubt = 1 << 15,
+    kSemicolons = 1 << 16,  // the delimiters of the files
+    kOtherDelimiters = 1 << 17,
   };
 
   // The values as numbers with one decimal mark.

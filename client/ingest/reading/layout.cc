@@ -380,18 +380,22 @@ class LayoutChooser {
     reading.from_client = HasTablePrefixes(reading.first_row) && !reading.has_quotes;
     reading.rows_begin = rows[0].end;
     if (options_.header_rows > 0) {
-      reading.rows_begin = rows[std::min<size_t>(options_.header_rows, rows.size()) - 1].end;
+      CsvLayout lines = reading;
+      lines.parse.ignore_empty_lines = false;
+      if (lines.escapes == Escapes::kDetect) lines.escapes = Escapes::kNone;
+      for (int32_t row = 1; row < options_.header_rows; ++row)
+        reading.rows_begin += SplitCsv(sample_.text.substr(reading.rows_begin), lines, 1).bytes;
     } else if (columns_.empty()) {
       SKEP_RETURN_IF_ERROR(CheckIsHeader(chosen));
     }
-    if (rows.size() == 1 || options_.keep_all_rows || options_.header_rows == 1)
+    if (rows.size() == 1 || options_.keep_all_rows || options_.header_rows > 0)
       return absl::OkStatus();
     const std::string_view second =
         TrimBlanks(sample_.text.substr(rows[1].begin, rows[1].end - rows[1].begin));
     const bool is_underline = IsUnderline(second, reading.first_row, reading.parse.delimiter);
     reading.from_client |= is_underline;
     if (is_underline && (reading.from_sqlcmd || reading.has_names || options_.null_text == "NULL"))
-      reading.rows_begin = std::max(reading.rows_begin, rows[1].end);
+      reading.rows_begin = rows[1].end;
     const std::vector<std::string_view> cells(rows[1].cells.begin(), rows[1].cells.end());
     if (reading.rows_begin > rows[0].end ||
         !(is_underline || IsRuleOfDashes(cells) || HasUnits(rows)))
@@ -426,8 +430,13 @@ class LayoutChooser {
       return HasMarker(row) ||
              (row.cells != names && repeat.in1 != row.cells.end() && repeat.in2 != names.end());
     };
+    const auto is_value = [](const std::string& cell) {
+      const std::string name = NormalizeColumnName(cell);
+      return LooksLikeValue(cell) ||
+             (!name.empty() && name.find_first_not_of("0123456789_") == std::string::npos);
+    };
     const bool is_known = reading.has_names || reading.from_client || reading.is_plain();
-    if (!reading.is_hive_text() && std::ranges::none_of(names, LooksLikeValue) &&
+    if (!reading.is_hive_text() && std::ranges::none_of(names, is_value) &&
         (reading.has_names || std::ranges::count(names, "NULL") == 0) &&
         (is_known || std::ranges::none_of(chosen.rows, is_dumped))) {
       if (!is_known)

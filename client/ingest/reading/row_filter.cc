@@ -62,10 +62,11 @@ bool IsRuleOfDashes(Fields fields) {
   const auto is_dashes = [](auto field) {
     return field.find_first_not_of("-=:+ ") == std::string_view::npos;
   };
-  return std::ranges::all_of(fields, is_dashes) && std::ranges::any_of(fields, [](auto field) {
-           return field.find("--") != std::string_view::npos ||
-                  field.find("==") != std::string_view::npos;
-         });
+  const auto is_long = [](auto field) {
+    return field.find("--") != std::string_view::npos || field.find("==") != std::string_view::npos;
+  };
+  return std::ranges::all_of(fields, is_dashes) && std::ranges::any_of(fields, is_long) &&
+         (fields.size() == 1 || std::ranges::count(fields, false, IsBlankField) > 1);
 }
 
 absl::Status NotData(const std::string& place,
@@ -177,11 +178,18 @@ RowFilter::Verdict RowFilter::JudgeSums(Fields fields) const {
     doubt |= is_sum && gap && tally.terms > 2;
     // Each level of subtotals counts the rows once more.
     for (const int levels : {2, 3})
-      doubt |=
-          (label || nulls >= levels) && tally.terms > 2 * levels && tally.IsSum(levels, kRounding);
+      if ((label || nulls >= levels) && tally.terms > 2 * levels && tally.IsSum(levels, kRounding))
+        return Verdict::kGrandTotals;
+    if (tally.top && tally.terms > 2) {
+      const Tally rest{
+          .above = {tally.above[0] + (*tally.last)[0], tally.above[1] + (*tally.last)[1]},
+          .last = tally.top};
+      if (rest.IsSum(2, kRounding)) return Verdict::kTotalsOnTop;
+    }
     if (tally.terms > 3 && !tally.has_negatives && tally.IsSum(1, 1e-12)) terms += tally.terms - 1;
   }
-  doubt |= (single_terms && !others) || (label && gap && most_terms > 2) || terms >= 6;
+  if (single_terms && !others) return Verdict::kTotals;
+  doubt |= (label && gap && most_terms > 2) || terms >= 6;
   return doubt ? Verdict::kTotalsIfLast : Verdict::kData;
 }
 
@@ -195,7 +203,7 @@ RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms, bool 
   const auto is_name = [](std::string_view field, std::string_view name) {
     return field.size() == name.size() && AsciiEqualsIgnoreCase(field, name);
   };
-  if (fields.size() == names_.size() &&
+  if (fields.size() == names_.size() && names_.size() > 1 &&
       std::ranges::any_of(names_, std::bind_front(is_name, fields.back()))) {
     // Files that were joined keep their byte order marks.
     const bool begins_file = WithoutByteOrderMark(fields[0]) != fields[0];
@@ -205,13 +213,17 @@ RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms, bool 
     if (std::is_permutation(fields.begin(), fields.end(), names_.begin(), is_name))
       return Verdict::kHeader;
   }
-  if (names_.size() == 1 && is_name(WithoutByteOrderMark(fields[0]), names_[0]))
-    return Verdict::kHeader;
+  if (names_.size() == 1 && WithoutByteOrderMark(fields[0]) == names_[0]) return Verdict::kHeader;
   if (tallies_.size() > 1 && IsRuleOfDashes(fields)) return Verdict::kRule;
   bool has_sum = false;
   for (size_t i = 0; i < std::min(fields.size(), tallies_.size()); ++i) {
     tallies_[i].Add(fields[i]);
     has_sum |= tallies_[i].IsSum(1, kRounding);
+  }
+  if (std::exchange(is_first_, false)) {
+    const size_t label = std::ranges::find_if(fields, IsLabelOfTotals) - fields.begin();
+    for (size_t i = label; i < std::min(fields.size(), tallies_.size()); ++i)
+      tallies_[i].top = tallies_[i].last;
   }
   const Verdict verdict = has_sum || may_be_last ? JudgeSums(fields) : Verdict::kData;
   return verdict == Verdict::kTotals || may_be_last ? verdict : Verdict::kData;
@@ -223,12 +235,18 @@ absl::Status RowFilter::Refuse(Verdict verdict, const std::string& place, Fields
                       "the blank row can be a row of NULLs or no data; give --keep-blank-rows or "
                       "--skip-blank-rows");
   }
+  if (verdict == Verdict::kTotalsOnTop)
+    return InputError(place,
+                      "the first row looks like the totals of the rows down to here; if it is no "
+                      "data, give --header-rows 2, and if it is, give --keep-all-rows");
+  if (verdict == Verdict::kGrandTotals)
+    return NotData(place, fields, "a row of totals", "remove it and the subtotals above it");
   if (verdict == Verdict::kHeader)
     return NotData(place, fields, "a header", "remove it, or give each part as a file of its own");
   return NotData(place,
                  fields,
                  verdict == Verdict::kRule ? "a rule" : "a row of totals",
-                 "remove it, or give --skip-footer if it ends the file");
+                 "remove it, or give --skip-footer with the number of lines from it to the end");
 }
 
 }  // namespace skep::ingest

@@ -22,7 +22,18 @@ absl::Status NotData(const std::string& place,
 // arguments must outlive it. Thread-compatible.
 class RowFilter {
  public:
-  enum class Verdict { kData, kSkipped, kBlank, kHeader, kRule, kTotals, kTotalsIfLast };
+  // From kTotalsIfLast on, they hold only if no row follows.
+  enum class Verdict {
+    kData,
+    kSkipped,
+    kBlank,
+    kHeader,
+    kRule,
+    kTotals,
+    kTotalsIfLast,
+    kGrandTotals,
+    kTotalsOnTop
+  };
 
   // `has_key`: some field is filled in all rows of the sample that are not blank.
   RowFilter(const Reading& reading,
@@ -47,6 +58,7 @@ class RowFilter {
 
     Amount above = {};           // the sum, without the last row
     std::optional<Amount> last;  // unless it is no number
+    std::optional<Amount> top;   // in a first row that has a label
     int64_t terms = 0;           // other than zero, with the last row
     int64_t nulls = 0;
     bool has_negatives = false;
@@ -63,6 +75,7 @@ class RowFilter {
   const SourceOptions& options_;
   std::vector<std::string> names_;
   bool has_key_;
+  bool is_first_ = true;
   std::vector<Tally> tallies_;
 };
 

@@ -48,6 +48,10 @@ class AvroTypes(DaemonTest):
             self.ctl("ingest", table := self.new_name(), self.file(out.getvalue()), "--create")
             self.assert_rows(table, [{"day": expected}])
 
+    def test_create_does_not_mix_numbers_with_times(self):
+        numbers, times = (self.avro({"v": of}, [{"v": 1}]) for of in ("long", logical("long", "timestamp-micros")))
+        self.fails("in an earlier file", "ingest", self.new_name(), numbers, times, "--create")
+
     def test_nested_values_are_kept(self):
         inner = record("Inner", **{name: ["null", of] for name, of in TYPES.items()})
         path = self.avro({"v": {"type": "map", "values": {"type": "array", "items": inner}}}, [{"v": {"k": [*STORED, dict.fromkeys(TYPES)]}}])

@@ -59,6 +59,7 @@ class Layout(ReadingTest):
             (NEW, "ann\toslo\nbob\t\\N\n", "line 1", {"--header-rows 1": [["bob", None]], "--no-header": [["ann", "oslo"], ["bob", None]]}),
             (NEW, "Account:,Checking\nOwner:,Ann\n\nday,amount\n2024-01-01,5.5\n", "line 4", {"--skip-lines 3": [["2024-01-01", 5.5]]}),
             (NEW, "name,\nann,x\nbob,\n", "line 2", {"--ignore-extra-columns": [["ann"], ["bob"]]}),
+            (NEW, "ann,$5.00\nbob,$7.00\n", "line 1", {"--no-header": [["ann", "$5.00"], ["bob", "$7.00"]]}),
             (AMOUNTS, "area,2023,2024\nnorth,5,7\n", "no header", {"--no-header": [["area", 2023, 2024], ["north", 5, 7]]}),
         ])
 
@@ -156,6 +157,8 @@ class RowsThatAreNoData(ReadingTest):
             (AMOUNTS, SALES + "Total,3,50\n", [*SOLD, ["Total", 3, 50]]),
             (NEW, "a,b\nx,y\n-,-\n", [["x", "y"], ["-", "-"]]),
             (NEW, "name,phone\nann,unknown\nbob,555\n", [["ann", "unknown"], ["bob", "555"]]),
+            (NEW, "a,b\nx,y\n,--\n", [["x", "y"], [None, "--"]]),
+            (NEW, "status\nopen\nStatus\n", [["open"], ["Status"]]),
             (NEW, "code,n\nabc,1\n12,2\n13,3\n", [["abc", 1], ["12", 2], ["13", 3]]),
         ])
 
@@ -190,12 +193,23 @@ class RowsThatAreNoData(ReadingTest):
             "name,amount\na,100.00\nb,(15.50)\nc,8.00\nTotal,92.50\n", "name;amount\na;10,00\nb;15,50-\nc;8,00\nSumme;2,50\n",
             "name,share\na,50%\nb,30%\nc,20%\nTotal,100%\n"]])
 
+    def test_totals_that_are_not_the_last_row(self):
+        self.check_stops([(NEW, SALES.replace("north", "Total,11,67\nnorth"), "the first row", {"--header-rows 2": SOLD}),
+                          (NEW, "region,sum\nEast,10\nEast Total,10\nWest,7\n", "line 3", {}),
+                          (NEW, "a,b,sum\nx,a,12\nx,b,3\nx,,15\ny,c,7\ny,,7\n,,22\n", "the subtotals above it", {})])
+        self.check_loads([(NEW, SALES.replace("north", "Total,1,6\nnorth"), [["Total", 1, 6], *SOLD])])
+
     def test_totals_leave_no_table_and_are_in_no_commit(self):
         path, table = self.file(SALES + ",11,67\n"), self.new_name()
         self.fails("totals", "ingest", table, path, "--create")
         self.fails("NO_SUCH_TABLE", "read", table)
         self.fails("committed 3 rows", "ingest", table := self.create(AMOUNTS), path, "--commit-every", 1)
         self.assertEqual(len(self.read(table)), 3)
+
+    def test_the_options_count_lines_as_they_are(self):
+        self.check_loads([(NEW, "Sales\rMay\r" + SALES.replace("\n", "\r"), SOLD, "--skip-lines", 2),
+                          (AMOUNTS, SALES.replace("north", ",,\nnorth"), SOLD, "--header-rows", 2)])
+        self.fails("do not apply", "ingest", self.create(TEXT), "--skip-footer", 1, stdin='{"k": 1}\n')
 
     def test_the_footer_of_each_file_is_skipped(self):
         path = self.file(SALES + "\r\nTotal,11,67\r\nPrinted on Monday\r\n\r\n")
@@ -211,6 +225,12 @@ class NewTypes(ReadingTest):
                 with self.subTest(late, files=len(files)):
                     done = self.try_ctl("ingest", "d.none", *map(self.file, files), "--create", "--dry-run")
                     self.assertEqual((done.returncode, done.stderr), (0, f"would create d.none (v {expected}, pad string)\n"))
+
+    def test_files_of_two_writers_have_their_own_decimal_marks(self):
+        self.fails("--decimal", "ingest", self.new_name(), self.file("k\tv\na\t1.5\n"), self.file("k;v\nc;1,250\n"), "--create")
+
+    def test_a_string_of_json_is_not_null(self):
+        self.check_loads([(NEW, json_lines([{"d": "NA"}, {"d": "2024-01-01"}]), [["NA"], ["2024-01-01"]])])
 
     def test_a_time_is_not_moved_or_cut(self):
         self.check_loads([(NEW, f"at\n{text}\n", [[text]]) for text in ("2024-01-01 23:59:60", "2024-01-01 10:00:00.1234567891")])
