@@ -80,6 +80,11 @@ client::RowSink RowPrinter::Sink() {
 absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
   SKEP_RETURN_IF_ERROR(Header(NamesOfColumns(columns)));
   if (output_ != Output::kParquet) return absl::OkStatus();
+  for (const std::string& name : columns_) {
+    if (std::ranges::count(columns_, name) == 1) continue;
+    return MakeError(ErrorReason::kInvalidRequest,
+                     "several columns are named " + Printable(name) + "; rename them with AS");
+  }
   SKEP_ASSIGN_OR_RETURN(
       parquet_,
       format::CreateParquetExport(std::make_unique<StreamAsFile>(out_), "the output", columns));

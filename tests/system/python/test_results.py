@@ -142,6 +142,7 @@ class ParquetTest(PackageTest):
         self.assertEqual(pq.read_table(self.directory / "rows.parquet").shape, (0, 6))
 
     def test_columns_of_one_name_are_refused(self):
+        self.assertIn(b"rename them with AS", self.export("sql", "SELECT 1 k, 2 k").stderr)
         path = self.directory / "rows.parquet"
         self.assertRaisesRegex(skep.InvalidArgumentError, "with AS", self.session.sql("SELECT 1 AS k, 2 AS k").to_parquet, path)
         self.session.sql("SELECT 1 AS k, 2 AS n").to_parquet(path)
