@@ -80,8 +80,7 @@ class ParallelSource final : public RowSource {
   }
 
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows) override {
-    if (ready_.empty() && source_->lines() >= serial_until_ && !source_->RowText().empty())
-      ParseAhead();
+    if (ready_.empty() && source_->lines() >= serial_until_) ParseAhead();
     if (ready_.empty()) {
       last_ = {};
       if (part_bytes_ > kMinPartBytes && source_->input().text().size() < kMinPartBytes)

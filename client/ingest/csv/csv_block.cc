@@ -36,7 +36,7 @@ class CsvSplitter {
   }
 
   CsvBlock Split(int64_t max_rows) {
-    size_t width = 0;
+    size_t& width = block_.row_width;
     while (std::cmp_less(block_.rows, max_rows)) {
       while (layout_.parse.ignore_empty_lines && at_ < end_ && IsLineBreak(at_)) ++at_;
       block_.bytes = at_ - begin_;

@@ -62,10 +62,11 @@ struct CsvBlock {
   std::vector<size_t> starts;            // by row, in the text
   std::unique_ptr<char[]> unescaped;
   size_t rows = 0;
+  size_t row_width = 0;
   size_t bytes = 0;               // of the text; 0 if it begins with no complete row
   CsvStop stop = CsvStop::kNone;  // of the row after the block
 
-  size_t width() const { return fields.size() / rows; }
+  size_t width() const { return row_width; }
   Fields Row(size_t row) const { return Fields(fields).subspan(row * width(), width()); }
   const FieldForm* Forms(size_t row) const { return forms.data() + row * width(); }
 };

@@ -226,8 +226,10 @@ class CsvSource final : public TextSource {
                                          delimiter_,
                                          target_.columns,
                                          in_order));
-      if (reading) reading_ = *std::move(reading);
-      if (reading) return true;
+      if (reading) {
+        reading_ = *std::move(reading);
+        return true;
+      }
       if (input_->at_end()) break;
     }
     const std::string_view text = input_->text();
@@ -380,8 +382,8 @@ class CsvSource final : public TextSource {
       line += line_per_row ? int64_t{row > 0}
                            : std::ranges::count(text.substr(from, at - from), reading_.newline);
       const Fields fields = block.Row(row);
-      const bool may_be_last =
-          row + 1 == block.rows || IsBlankRow(block.Row(row + 1), block.Forms(row + 1));
+      const bool may_be_last = !is_fork_ && (row + 1 == block.rows ||
+                                             IsBlankRow(block.Row(row + 1), block.Forms(row + 1)));
       const Verdict verdict = filter_->Judge(fields, block.Forms(row), may_be_last);
       if (verdict == Verdict::kSkipped) continue;
       if (verdict != Verdict::kData || !totals_.ok())

@@ -380,7 +380,7 @@ class LayoutChooser {
     reading.from_client = HasTablePrefixes(reading.first_row) && !reading.has_quotes;
     reading.rows_begin = rows[0].end;
     if (options_.header_rows > 0) {
-      CsvLayout lines = reading;
+      Reading lines = reading;
       lines.parse.ignore_empty_lines = false;
       if (lines.escapes == Escapes::kDetect) lines.escapes = Escapes::kNone;
       for (int32_t row = 1; row < options_.header_rows; ++row)

@@ -20,16 +20,11 @@ constexpr uint16_t kAllWords = 0xFC;
 }  // namespace
 
 bool IsWordForNull(std::string_view text) {
-  if (!text.empty() && text[0] >= '0' && text[0] <= '9') return false;
   text = TrimBlanks(text);
   return text == kNullMarker || (text.size() <= 4 && !text.starts_with('\\') &&
                                  std::ranges::any_of(kNullSpellings, [&](auto word) {
                                    return AsciiEqualsIgnoreCase(text, word);
                                  }));
-}
-
-bool IsNullValue(std::string_view text, const std::optional<std::string>& null_text) {
-  return null_text ? text == *null_text || TrimBlanks(text).empty() : IsWordForNull(text);
 }
 
 bool IsRowOfNulls(Fields fields, const FieldForm* forms) {
@@ -126,9 +121,10 @@ absl::Status NullRule::Finish(const std::string& name, EarlierNulls& earlier) co
 }
 
 absl::StatusOr<bool> NullRule::IsNull(std::string_view field, FieldForm form, bool typed) {
+  const uint16_t spelling = SpellingOf(field, form);
+  if (spelling == 0 && form == FieldForm::kBare) return field == options_.null_text;
   const uint16_t nulls = nulls_, earlier = in_text_;
   Observe(field, form, typed);
-  const uint16_t spelling = SpellingOf(field, form);
   const uint16_t late = earlier == in_text_ && nulls == nulls_ ? 0 : (nulls ^ nulls_) & earlier;
   if (const uint16_t doubt =
           late | (doubtful_ & in_text_ & (typed ? in_typed_ & spelling : spelling))) {

@@ -13,7 +13,12 @@ namespace skep::ingest {
 // Whether text such as "NA" or \N is read as NULL in a column that does not hold text.
 bool IsWordForNull(std::string_view text);
 // For such a column, given the value of --null.
-bool IsNullValue(std::string_view text, const std::optional<std::string>& null_text);
+inline bool IsNullValue(std::string_view text, const std::optional<std::string>& null_text) {
+  if (null_text) return text == *null_text || IsBlankField(text);
+  return (text.empty() || text[0] <= ' ' || text.back() <= ' ' ||
+          (text.size() <= 4 && (text[0] < '0' || text[0] > '9'))) &&
+         IsWordForNull(text);
+}
 
 // Whether it is \N and then only empty fields, as skepctl prints a row of NULLs.
 bool IsRowOfNulls(Fields fields, const FieldForm* forms);

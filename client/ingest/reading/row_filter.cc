@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include "client/ingest/column_names.h"
@@ -16,6 +17,7 @@
 namespace skep::ingest {
 namespace {
 
+constexpr int64_t kRowsPerSample = 61;
 constexpr double kRounding = 1e-3;  // how far the sum of rounded terms may be off
 
 // A number or an amount of money, read with a decimal point and with a comma.
@@ -91,13 +93,21 @@ RowFilter::RowFilter(const Reading& reading,
       has_key_(has_key),
       tallies_(reading.first_row.size()) {}
 
+RowFilter RowFilter::Fork(const Reading& reading) const {
+  RowFilter fork(reading, options_, names_, has_key_);
+  fork.is_fork_ = true;
+  return fork;
+}
+
 void RowFilter::Absorb(const RowFilter& fork) {
   for (size_t i = 0; i < tallies_.size(); ++i) {
     Tally& tally = tallies_[i];
     const Tally& later = fork.tallies_[i];
     for (const size_t mark : {0, 1})
-      tally.above[mark] += later.above[mark] + later.last.value_or(Tally::Amount())[mark];
-    tally.terms += later.terms;
+      tally.above[mark] +=
+          kRowsPerSample * (later.above[mark] + later.last.value_or(Tally::Amount())[mark]);
+    tally.terms += kRowsPerSample * later.terms;
+    tally.is_estimate = true;
     tally.nulls += later.nulls;
     tally.has_negatives |= later.has_negatives;
   }
@@ -150,8 +160,10 @@ void RowFilter::Tally::Add(std::string_view field) {
   has_negatives |= (*last)[0] < 0;
 }
 
-bool RowFilter::Tally::IsSum(int times, double tolerance) const {
+bool RowFilter::Tally::IsSum(double times, double tolerance) const {
   const auto matches = [&](size_t mark) {
+    // No ordinary row of so many holds a quarter of their sum.
+    if (is_estimate) return terms > 1000 && !has_negatives && 4 * (*last)[mark] > above[mark];
     return std::abs(times * (*last)[mark] - above[mark]) < std::abs(above[mark]) * tolerance;
   };
   return last && (matches(0) || matches(1));
@@ -160,7 +172,8 @@ bool RowFilter::Tally::IsSum(int times, double tolerance) const {
 // Totals are sums to the right of a label. A last row is also taken for them if it has sums to the
 // right of unusual gaps, both a label and such a gap, or sums that are too long for chance.
 RowFilter::Verdict RowFilter::JudgeSums(Fields fields) const {
-  bool label = false, gap = false, doubt = false, single_terms = false, others = false;
+  bool label = false, names_group = false, gap = false, doubt = false, single_terms = false,
+       others = false;
   int64_t nulls = 0, terms = 0, most_terms = 0;
   for (size_t i = 0; i < std::min(fields.size(), tallies_.size()); ++i) {
     const Tally& tally = tallies_[i];
@@ -169,26 +182,30 @@ RowFilter::Verdict RowFilter::JudgeSums(Fields fields) const {
       const bool is_null = IsWordForNull(fields[i]);
       nulls += is_null;
       gap |= is_null && tally.nulls == 1;
-      label = label || IsLabelOfTotals(fields[i]);
+      if (label || !IsLabelOfTotals(fields[i])) continue;
+      label = true;
+      names_group = fields[i].find(' ') != std::string_view::npos;
       continue;
     }
     const bool is_sum = tally.IsSum(1, kRounding);
     if (is_sum && label && tally.terms > 2) return Verdict::kTotals;
+    doubt |= label && tally.is_estimate;
     (is_sum ? single_terms : others) |= label;
     doubt |= is_sum && gap && tally.terms > 2;
     // Each level of subtotals counts the rows once more.
-    for (const int levels : {2, 3})
-      if ((label || nulls >= levels) && tally.terms > 2 * levels && tally.IsSum(levels, kRounding))
+    for (const int64_t levels : {2, 3})
+      if ((label || nulls >= levels) && !tally.is_estimate && tally.terms > 2 * levels &&
+          tally.IsSum(static_cast<double>(levels), kRounding))
         return Verdict::kGrandTotals;
     if (tally.top && tally.terms > 2) {
       const Tally rest{
           .above = {tally.above[0] + (*tally.last)[0], tally.above[1] + (*tally.last)[1]},
           .last = tally.top};
-      if (rest.IsSum(2, kRounding)) return Verdict::kTotalsOnTop;
+      if (rest.IsSum(2, tally.is_estimate ? 0.25 : kRounding)) return Verdict::kTotalsOnTop;
     }
     if (tally.terms > 3 && !tally.has_negatives && tally.IsSum(1, 1e-12)) terms += tally.terms - 1;
   }
-  if (single_terms && !others) return Verdict::kTotals;
+  if (single_terms && !others) return names_group ? Verdict::kTotals : Verdict::kTotalsIfLast;
   doubt |= (label && gap && most_terms > 2) || terms >= 6;
   return doubt ? Verdict::kTotalsIfLast : Verdict::kData;
 }
@@ -214,18 +231,22 @@ RowFilter::Verdict RowFilter::Judge(Fields fields, const FieldForm* forms, bool 
       return Verdict::kHeader;
   }
   if (names_.size() == 1 && WithoutByteOrderMark(fields[0]) == names_[0]) return Verdict::kHeader;
-  if (tallies_.size() > 1 && IsRuleOfDashes(fields)) return Verdict::kRule;
+  const bool is_plain = !fields[0].empty() && absl::ascii_isalnum(fields[0][0]);
+  if (!is_plain && tallies_.size() > 1 && IsRuleOfDashes(fields)) return Verdict::kRule;
+  if (++rows_ % kRowsPerSample != 0 && is_fork_ && !(tallies_.size() == 1 && fields[0].empty()))
+    return Verdict::kData;
   bool has_sum = false;
   for (size_t i = 0; i < std::min(fields.size(), tallies_.size()); ++i) {
     tallies_[i].Add(fields[i]);
     has_sum |= tallies_[i].IsSum(1, kRounding);
   }
-  if (std::exchange(is_first_, false)) {
+  if (rows_ == 1) {
     const size_t label = std::ranges::find_if(fields, IsLabelOfTotals) - fields.begin();
     for (size_t i = label; i < std::min(fields.size(), tallies_.size()); ++i)
       tallies_[i].top = tallies_[i].last;
   }
-  const Verdict verdict = has_sum || may_be_last ? JudgeSums(fields) : Verdict::kData;
+  const Verdict verdict =
+      !is_fork_ && (has_sum || may_be_last) ? JudgeSums(fields) : Verdict::kData;
   return verdict == Verdict::kTotals || may_be_last ? verdict : Verdict::kData;
 }
 

@@ -40,8 +40,9 @@ class RowFilter {
             const SourceOptions& options,
             std::vector<std::string> names,
             bool has_key);
-  // For a later part of the text, whose rows are then counted by Absorb.
-  RowFilter Fork(const Reading& reading) const { return {reading, options_, names_, has_key_}; }
+  // For a later part of the text, whose rows are then counted by Absorb. Adding up all of them
+  // would slow a load by a third, so it takes a sample, and the sums become estimates.
+  RowFilter Fork(const Reading& reading) const;
   void Absorb(const RowFilter& fork);
 
   // `text` without the lines at its end that are no rows or, unless `at_end`, may prove to be none.
@@ -62,10 +63,11 @@ class RowFilter {
     int64_t terms = 0;           // other than zero, with the last row
     int64_t nulls = 0;
     bool has_negatives = false;
+    bool is_estimate = false;
 
     void Add(std::string_view field);
     // Whether the rows above add up to `times` the last.
-    bool IsSum(int times, double tolerance) const;
+    bool IsSum(double times, double tolerance) const;
   };
 
   bool KeepsBlankRows() const;
@@ -75,7 +77,8 @@ class RowFilter {
   const SourceOptions& options_;
   std::vector<std::string> names_;
   bool has_key_;
-  bool is_first_ = true;
+  int64_t rows_ = 0;
+  bool is_fork_ = false;
   std::vector<Tally> tallies_;
 };
 

@@ -12,10 +12,9 @@ import sys
 from functools import partial
 from pathlib import Path
 
-from bench_support import report, run, seconds, start_daemon
+from bench_support import ROUNDS, report, run, seconds, start_daemon
 from ingest_bench import COLUMNS, write_csv
 
-ROUNDS = 11
 NAMES = (f"d.t{number}" for number in itertools.count())
 
 

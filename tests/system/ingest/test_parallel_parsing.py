@@ -60,7 +60,7 @@ class ParallelParsing(DaemonTest):
         total = ROWS * (ROWS - 1) // 2
         self.fails(f"line {ROWS + 2}: ", "ingest", table, self.file(f"{text}Yhteensä,{total}\n"))
         self.ctl("ingest", table, self.file(f"{text}Total,{total}\n"), "--skip-footer", 1)
-        self.ctl("ingest", table, self.file(f"{text}Total,{total // 5}\n"))
+        self.ctl("ingest", table, self.file(f"{text}Large,{total // 50}\n"))
         self.assertEqual(self.ctl("sql", f"SELECT count(*) FROM {table}", "-o", "hive"), f"{2 * ROWS + 1}\n")
 
     def test_a_late_spelling_of_null_does_not_change_the_reading_halfway(self):
