@@ -173,7 +173,8 @@ TEST_F(KafkaMessages, TheBinaryKeyOfADeleteEventNeedsASchemaOrAnEncoding) {
   AddColumn("raw", TypeKind::kBinary);
   options_.merge.emplace().on = {"raw"};
   const KeysAndValues event = {{R"({"raw": "AP8A"})", R"({"op": "d", "before": {"raw": "AP8A"}})"}};
-  ExpectBadData(event, "give --encoded-as raw=base64");
+  ExpectBadData(event, "\"AP8A\" may be encoded");
+  ExpectBadData({{R"({"raw": "AP8"})", event[0].second}}, "give --encoded-as raw=base64");
   options_.encoded_as = {"raw=base64"};
   const absl::StatusOr<Changes> changes = Decode(event);
   ASSERT_THAT(changes, IsOk());
