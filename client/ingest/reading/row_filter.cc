@@ -162,8 +162,11 @@ void RowFilter::Tally::Add(std::string_view field) {
 
 bool RowFilter::Tally::IsSum(double times, double tolerance) const {
   const auto matches = [&](size_t mark) {
-    // No ordinary row of so many holds a quarter of their sum.
-    if (is_estimate) return terms > 1000 && !has_negatives && 4 * (*last)[mark] > above[mark];
+    // No ordinary row of so many comes near their sum.
+    if (is_estimate) {
+      const double share = (*last)[mark] / above[mark];
+      return terms > 1000 && !has_negatives && share > 0.25 && share < 4;
+    }
     return std::abs(times * (*last)[mark] - above[mark]) < std::abs(above[mark]) * tolerance;
   };
   return last && (matches(0) || matches(1));
