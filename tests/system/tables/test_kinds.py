@@ -56,7 +56,7 @@ class Kinds(DaemonTest):
                 with self.subTest(type=case["type"], version=version):
                     table = self.create(f"k int, v {case['type']}", "--clustered-by", case["by"], "--buckets", 31,
                                         "--set", f"bucketing_version={version}")
-                    self.insert(table, [{"k": k, "v": value} for k, value in enumerate(case["values"])])
+                    self.insert(table, [{"k": k, "v": value} for k, value in enumerate(case["values"])], "--binary", "text")
                     rows = sorted(self.read(table, "--row-ids"), key=lambda row: row["row"]["k"])
                     self.assertEqual([row["bucket"] >> 16 & 0xFFF for row in rows], case[version])
         table = self.create("v array<int>", "--clustered-by", "v", "--buckets", 2)

@@ -67,9 +67,10 @@ class Roles(EndpointTest):
         self.assertEqual(self.data_files(directory), ["000000_0"])
         writer.truncate_table(*name.split("."), [])
         self.assertEqual(self.data_files(directory), [])
-        audited = re.findall(rf'audit action=UpdateTable user=(\w+) .*name={name}"? outcome=(\w+)', (self.home / "log").read_text())
+        audited = re.findall(rf'audit action=UpdateTable user=(\w+) .*name={name}( .*?)?"? outcome=(\w+)', (self.home / "log").read_text())
         # Emptying the directory is one entry, and erasing the statistics another.
-        self.assertEqual(audited, [("rita", "PERMISSION_DENIED"), *[("will", "OK")] * 3])  # files, event, statistics
+        self.assertEqual(audited, [("rita", "", "PERMISSION_DENIED"), ("will", "", "OK"),
+                                   ("will", " file_changes={kind=KIND_TRUNCATE}", "OK"), ("will", "", "OK")])  # files, event, statistics
 
     def test_a_role_on_one_database_gives_nothing_on_another(self):
         for table in ("own.t", "shared.t", "secret.t"):
