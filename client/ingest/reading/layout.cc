@@ -159,6 +159,9 @@ bool AreTitles(SampleRows rows, size_t index, bool has_columns) {
     if (!has_columns && adjacent && row.cells.size() == 2 && header.filled == 2 &&
         !HasNames(rows.subspan(index)))
       return false;
+    // A wider row among others may have a value that is also the name of a column.
+    if (2 * row.filled > header.filled && std::ranges::any_of(header.cells, LooksLikeValue))
+      return false;
     // A nearly full line directly above is more likely a header that lacks a name.
     return (row.filled == 1 || row.cells.size() != header.cells.size()) &&
            row.filled < header.filled &&

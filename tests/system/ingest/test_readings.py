@@ -45,6 +45,7 @@ class Layout(ReadingTest):
             (TEXT, "1\tSmith, John\n2\tDoe, Jane\n", [[1, "Smith, John"], [2, "Doe, Jane"]]),
             (TEXT, "1\tSmith, John\tx\n", [[1, "Smith, John"]], "--no-header", "--ignore-extra-columns"),
             (STRINGS, '1,"a\tb"\n', [["1", "a\tb"]], "--no-header"),
+            (TEXT, "1\tx\n2\ta\\\ts\n3\t\\N\n", [[1, "x"], [2, "a\ts"], [3, None]], "--ignore-extra-columns"),
             (TEXT, 'k, s\n1, "a,b" \n', [[1, "a,b"]]),
         ])
 

@@ -185,7 +185,7 @@ class Servers(WriterTest):
             server.sql(f"SET timezone = 'Asia/Kolkata'; COPY t TO '{server.home}/t' {form}")
             self.loads(server.home / "t")
             server.sql(f"COPY (SELECT '\\x00ff41'::bytea, TIMESTAMPTZ '0001-01-02 00:00:00Z') TO '{server.home}/t' {form}")
-            self.needs("--binary hex", server.home / "t", "--no-header", columns="x binary, ts timestamp",
+            self.needs("--binary hex", server.home / "t", "--no-header", "--escapes", "none" if form else "all", columns="x binary, ts timestamp",
                        rows=[{"x": "base64:AP9B", "ts": "0001-01-02 00:00:00"}])
 
     def test_mariadb(self):
@@ -207,7 +207,7 @@ class Servers(WriterTest):
         self.loads(self.home / "t.csv")
         select = [*shlex.split(variables["SKEP_TEST_SQL"]), "--column-names", "--default-character-set=utf8mb4", "--execute", "SELECT * FROM t"]
         batch = self.file(subprocess.check_output([*select, "--batch"]))
-        self.loads(batch, "--escapes", "all", rows=[{**row, "s": None} if row["s"] == "NULL" else row for row in ROWS])
+        self.loads(batch, "--null", "NULL", "--no-quoting", rows=[{**row, "s": None} if row["s"] == "NULL" else row for row in ROWS])
         self.fails("mysql --batch", "ingest", self.new_name(), self.file(subprocess.check_output([*select, "--table"])), "--create")
         self.loads(self.home / "blob", "--no-header", "--escapes", "all", columns="id int, x binary",
                    rows=[{"id": 1, "x": "base64:YQ=="}, {"id": 2, "x": "base64:AP8KXA=="}])
