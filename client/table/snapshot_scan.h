@@ -70,6 +70,8 @@ class SnapshotScan {
                                                                  SnapshotScanOptions options);
 
   const TableInfo& table() const { return table_; }
+  // Until the first of them is read, the caller may remove those that it does not need.
+  std::vector<StoredPartition>& partitions() { return partitions_; }
   // During ForEachPartition: the one being visited.
   const StoredPartition& current() const { return partitions_[next_partition_]; }
   const WriteIdSnapshot& write_ids() const { return write_ids_; }
