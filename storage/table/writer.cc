@@ -10,6 +10,7 @@
 
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/task_runner.h"
 #include "storage/base/text.h"
 #include "storage/format/avro/table_schema.h"
 #include "storage/format/file_errors.h"
@@ -99,8 +100,9 @@ absl::Status WithOriginalRow(const absl::Status& status, const std::vector<int64
   });
 }
 
-orc::WriterOptions WithBudget(orc::WriterOptions options, orc::MemoryBudget* budget) {
+orc::WriterOptions WithResources(orc::WriterOptions options, orc::MemoryBudget* budget) {
   options.budget = budget;
+  options.threads = static_cast<int>(AvailableCores());
   return options;
 }
 
@@ -110,7 +112,7 @@ StatementWriter::StatementWriter(fs::FileSystem& fs, WriteTarget target, orc::Wr
     : fs_(fs),
       target_(std::move(target)),
       budget_(target_.file_memory),
-      options_(WithBudget(std::move(options), &budget_)) {
+      options_(WithResources(std::move(options), &budget_)) {
   for (const std::string& name : target_.partitions) {
     directories_[name] = name;
     directories_.try_emplace(NormalizePartitionName(name, target_.schema.partition_columns), name);

@@ -421,6 +421,36 @@ TEST(AcidWriter, GivesTheSameBytesForTheSameInput) {
   EXPECT_EQ(skep::testing::ReadFile(dir / "b"), bytes);
 }
 
+TEST(AcidWriter, GivesTheSameBytesOnSeveralThreads) {
+  std::mt19937_64 random(6);
+  const std::vector<Column> columns = skep::testing::AllKinds();
+  const std::vector batches = {RandomBatch(random, columns, 4321),
+                               RandomBatch(random, columns, 7),
+                               RandomBatch(random, columns, 3672)};
+  for (const auto& [compression, stride] : {std::pair(Compression::kZlib, 1000U),
+                                            std::pair(Compression::kZstd, 10000U),
+                                            std::pair(Compression::kSnappy, 0U)}) {
+    TempDir dir;
+    WriterOptions options{
+        .compression = compression, .stripe_size = 1 << 30, .row_index_stride = stride};
+    for (const Column& column : columns) options.bloom_columns.push_back(column.name);
+    ASSERT_THAT(WriteBatches(dir / "one", columns, options, batches), IsOk());
+    options.threads = 3;
+    ASSERT_THAT(WriteBatches(dir / "three", columns, options, batches), IsOk());
+    EXPECT_TRUE(skep::testing::ReadFile(dir / "one") == skep::testing::ReadFile(dir / "three"))
+        << stride;
+  }
+}
+
+TEST(AcidWriter, NamesTheRowThatAnotherThreadRefuses) {
+  TempDir dir;
+  std::vector<std::optional<int64_t>> nanos(50'000, 0);
+  nanos[1234] = -1;
+  EXPECT_THAT(
+      WriteBatches(dir / "bucket_00000", Of("n int, t timestamp"), {.threads = 2}, {Times(nanos)}),
+      HasMessage(HasSubstr("column t, row 1234")));
+}
+
 // A compaction carries its source's calendar: labels stay, and so do the stored numbers.
 TEST(AcidWriter, StoresDaysInTheCalendarOfTheFooter) {
   TempDir dir;

@@ -33,6 +33,10 @@ constexpr int64_t kMostRowsInPart = 4096;
 constexpr int64_t kFirstRowsInPart = 128;
 constexpr uint64_t kBytesInPart = 1 << 20;
 constexpr int64_t kMostInputOfPart = 8 << 20;
+// Starting threads pays only for larger parts, which in turn need a large stripe.
+constexpr int64_t kMostRowsInParallelPart = 1 << 16;
+constexpr uint64_t kParallelPartsInStripe = 16;
+constexpr int64_t kLeastParallelValues = 1 << 16;
 constexpr uint64_t kMostRowsInStripe = 1 << 30;  // readers count them in 31 bits
 
 // A filter takes its room before it has a value: at most 1.4 MB.
@@ -113,6 +117,7 @@ AcidFile::AcidFile(std::unique_ptr<fs::WritableFile> file,
       columns_(std::move(columns)),
       plain_(layout == RowLayout::kPlain),
       stripe_size_(options.stripe_size),
+      threads_(options.threads),
       share_(options.budget, std::move(spill)),
       compressor_(options.compression),
       context_(ContextOf(options, &compressor_)),
@@ -132,7 +137,7 @@ absl::Status AcidFile::AppendStored(const Batch& events,
                                     std::vector<RowRange> rows) {
   if (cutter_ == nullptr || cutter_->source().file != source.file) {
     CloseCutter();
-    cutter_ = std::make_unique<RowCutter>(source, stripe_.root().children()[kRowField].get());
+    cutter_ = std::make_unique<RowCutter>(source, &row());
   }
   cutter_->Select(std::move(rows));
   return AppendEvents(events);
@@ -176,9 +181,12 @@ absl::Status AcidFile::AppendEvents(const Batch& batch) {
 }
 
 int64_t AcidFile::RowsOfNextPart(const Batch& batch, int64_t from) const {
+  const uint64_t parallel_bytes = threads_ > 1 ? stripe_size_ / kParallelPartsInStripe : 0;
+  const uint64_t bytes = std::max(kBytesInPart, parallel_bytes);
+  const int64_t most = bytes > kBytesInPart ? kMostRowsInParallelPart : kMostRowsInPart;
   const int64_t likely =
-      bytes_per_row_ == 0 ? kFirstRowsInPart : static_cast<int64_t>(kBytesInPart / bytes_per_row_);
-  int64_t count = std::clamp<int64_t>(likely, 1, std::min(kMostRowsInPart, batch.length - from));
+      bytes_per_row_ == 0 ? kFirstRowsInPart : static_cast<int64_t>(bytes / bytes_per_row_);
+  int64_t count = std::clamp<int64_t>(likely, 1, std::min(most, batch.length - from));
   // The rows before say nothing of wide ones that come all at once.
   while (count > 1 && batch.rows != nullptr &&
          arrow::util::ReferencedBufferSize(*batch.rows->Slice(from, count)).ValueOr(0) >
@@ -213,16 +221,23 @@ absl::Status AcidFile::AppendPart(const Batch& batch,
                                   int64_t from,
                                   int64_t count) {
   std::vector<AcidRun> runs;
-  const absl::Status status = stripe_.Append(count, [&](int64_t first, int64_t rows) {
+  const auto append = [&](int64_t first, int64_t rows) {
     if (!plain_) {
       runs.clear();
       ids.Slice(from + first, rows, &runs);
-      if (stripe_.rows() == 0) first_in_stripe_ = runs.front().KeyAt(0);
+      if (stripe_.rows() == 0 && first == 0) first_in_stripe_ = runs.front().KeyAt(0);
       last_in_stripe_ = runs.back().LastKey();
       AcidEvents::Append(runs, &stripe_.root());
     }
     return AppendRow(batch, from + first, rows);
-  });
+  };
+  const bool parallel = threads_ > 1 && batch.rows != nullptr && cutter_ == nullptr &&
+                        row_validity_.empty() &&
+                        count * std::ssize(columns_) >= kLeastParallelValues;
+  const absl::Status status =
+      parallel ? stripe_.AppendInParallel(
+                     count, append, row(), batch.rows->column_data(), from, threads_)
+               : stripe_.Append(count, append);
   if (!status.ok()) return AtColumn(status, batch, from, count);
   rows_ += count;
   return absl::OkStatus();
@@ -230,9 +245,8 @@ absl::Status AcidFile::AppendPart(const Batch& batch,
 
 absl::Status AcidFile::AppendRow(const Batch& batch, int64_t from, int64_t count) {
   if (cutter_ != nullptr) return cutter_->Append(count);
-  ColumnWriter& row = plain_ ? stripe_.root() : *stripe_.root().children()[kRowField];
   if (batch.rows == nullptr) {
-    row.AppendNulls(count);
+    row().AppendNulls(count);
     return absl::OkStatus();
   }
   std::shared_ptr<arrow::Buffer> validity;
@@ -244,7 +258,7 @@ absl::Status AcidFile::AppendRow(const Batch& batch, int64_t from, int64_t count
       new std::shared_ptr<arrow::DataType>(arrow::struct_(arrow::FieldVector()));
   const auto fields = arrow::ArrayData::Make(
       *kAnyStruct, batch.length, {std::move(validity)}, batch.rows->column_data());
-  return row.Append(*fields, from, count);
+  return row().Append(*fields, from, count);
 }
 
 // Finds the value that could not be stored by storing each alone: the slow way, taken once.

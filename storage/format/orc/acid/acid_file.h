@@ -12,6 +12,7 @@
 #include <absl/status/status.h>
 
 #include "storage/format/orc/acid/acid_events.h"
+#include "storage/format/orc/acid/acid_schema.h"
 #include "storage/format/orc/cut/row_cutter.h"
 #include "storage/format/orc/write/stripe_writer.h"
 #include "storage/format/orc/write/tail_writer.h"
@@ -67,6 +68,7 @@ class AcidFile {
   void Drop() { file_.reset(); }
 
  private:
+  ColumnWriter& row() { return plain_ ? stripe_.root() : *stripe_.root().children()[kRowField]; }
   void CloseCutter();
   absl::Status AppendEvents(const Batch& batch);
   absl::Status CheckShape(const Batch& batch) const;
@@ -86,6 +88,7 @@ class AcidFile {
   const std::vector<Column> columns_;
   const bool plain_;
   const uint64_t stripe_size_;
+  const int threads_;
   MemoryBudget::Share share_;
   BlockCompressor compressor_;
   const ColumnContext context_;

@@ -5,9 +5,10 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <memory>
 
-#include <lz4.h>
 #include <isa-l/igzip_lib.h>
+#include <lz4.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
@@ -54,78 +55,72 @@ size_t DeflateWithIsal(std::string_view block, Window window, char* out, size_t 
   return isal_deflate_stateless(&stream) == COMP_OK ? stream.total_out : 0;
 }
 
+// The other codecs likewise return 0 if the result does not fit in `room`.
+absl::StatusOr<size_t> Deflate(std::string_view block, Window window, char* out, size_t room) {
+  if (block.size() >= kMinIsalBlock) return DeflateWithIsal(block, window, out, room);
+  thread_local const std::unique_ptr<libdeflate_compressor, void (*)(libdeflate_compressor*)>
+      context(libdeflate_alloc_compressor(kZlibLevel), libdeflate_free_compressor);
+  if (context == nullptr) return MakeError(ErrorReason::kInternal, "libdeflate cannot start");
+  return libdeflate_deflate_compress(context.get(), block.data(), block.size(), out, room);
+}
+
+absl::StatusOr<size_t> CompressWithZstd(std::string_view block, char* out, size_t room) {
+  thread_local const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(),
+                                                                                ZSTD_freeCCtx);
+  if (context == nullptr) return MakeError(ErrorReason::kInternal, "zstd cannot start");
+  const size_t length =
+      ZSTD_compressCCtx(context.get(), out, room, block.data(), block.size(), kZstdLevel);
+  return ZSTD_isError(length) != 0 ? 0 : length;  // the one error that can be: no room
+}
+
+char* Scratch(size_t size) {
+  thread_local std::unique_ptr<char[]> scratch;
+  thread_local size_t capacity = 0;
+  if (capacity < size) {
+    scratch = std::make_unique_for_overwrite<char[]>(size);
+    capacity = size;
+  }
+  return scratch.get();
+}
+
 }  // namespace
 
-struct BlockCompressor::Contexts {
-  libdeflate_compressor* deflate = nullptr;
-  ZSTD_CCtx* zstd = nullptr;
-  ~Contexts() {
-    libdeflate_free_compressor(deflate);
-    ZSTD_freeCCtx(zstd);
-  }
-};
-
-BlockCompressor::BlockCompressor(Compression compression) : compression_(compression) {}
-BlockCompressor::~BlockCompressor() = default;
-
-absl::StatusOr<size_t> BlockCompressor::Compress(std::string_view block,
-                                                 Window window) {
-  if (contexts_ == nullptr) {
-    contexts_ = std::make_unique<Contexts>();
-    if (compression_ == Compression::kZlib)
-      contexts_->deflate = libdeflate_alloc_compressor(kZlibLevel);
-    if (compression_ == Compression::kZstd) contexts_->zstd = ZSTD_createCCtx();
-  }
-  const size_t bound = std::max(block.size(), snappy::MaxCompressedLength(block.size()));
-  if (scratch_size_ < bound) {
-    scratch_ = std::make_unique_for_overwrite<char[]>(bound);
-    scratch_size_ = bound;
-  }
+absl::StatusOr<std::string_view> BlockCompressor::Compress(std::string_view block,
+                                                           Window window) const {
+  if (compression_ == Compression::kNone) return std::string_view();
+  char* const out = Scratch(snappy::MaxCompressedLength(block.size()));
   // A body that is not shorter is of no use, so that is all the room the codecs get.
   const size_t room = block.size() - 1;
   size_t length = 0;
-  switch (compression_) {
-    case Compression::kNone:
-      return 0;
-    case Compression::kZlib:
-      if (block.size() >= kMinIsalBlock)
-        return DeflateWithIsal(block, window, scratch_.get(), room);
-      if (contexts_->deflate == nullptr)
-        return MakeError(ErrorReason::kInternal, "libdeflate cannot start");
-      return libdeflate_deflate_compress(
-          contexts_->deflate, block.data(), block.size(), scratch_.get(), room);
-    case Compression::kSnappy:
-      snappy::RawCompress(block.data(), block.size(), scratch_.get(), &length);
-      return length <= room ? length : 0;
-    case Compression::kLz4:
-      return static_cast<size_t>(LZ4_compress_default(
-          block.data(), scratch_.get(), static_cast<int>(block.size()), static_cast<int>(room)));
-    case Compression::kZstd:
-      if (contexts_->zstd == nullptr) return MakeError(ErrorReason::kInternal, "zstd cannot start");
-      length = ZSTD_compressCCtx(
-          contexts_->zstd, scratch_.get(), room, block.data(), block.size(), kZstdLevel);
-      return ZSTD_isError(length) != 0 ? 0 : length;  // the one error that can be: no room
-    case Compression::kLzo:
-      break;
+  if (compression_ == Compression::kZlib) {
+    SKEP_ASSIGN_OR_RETURN(length, Deflate(block, window, out, room));
+  } else if (compression_ == Compression::kZstd) {
+    SKEP_ASSIGN_OR_RETURN(length, CompressWithZstd(block, out, room));
+  } else if (compression_ == Compression::kSnappy) {
+    snappy::RawCompress(block.data(), block.size(), out, &length);
+  } else if (compression_ == Compression::kLz4) {
+    length = static_cast<size_t>(LZ4_compress_default(
+        block.data(), out, static_cast<int>(block.size()), static_cast<int>(room)));
+  } else {
+    return MakeError(
+        ErrorReason::kNotSupported, "lzo compression is not supported", {{"what", "lzo"}});
   }
-  return MakeError(
-      ErrorReason::kNotSupported, "lzo compression is not supported", {{"what", "lzo"}});
+  return std::string_view(out, length <= room ? length : 0);
 }
 
 bool BlockCompressor::HasShortWindow(size_t size) const {
   return compression_ == Compression::kZlib && size >= kMinIsalBlock;
 }
 
-absl::Status BlockCompressor::Append(std::string_view block, std::string* out, Window window) {
-  size_t length = 0;
-  if (compression_ != Compression::kNone) {
-    SKEP_ASSIGN_OR_RETURN(length, Compress(block, window));
-  }
-  if (length == 0) {
+absl::Status BlockCompressor::Append(std::string_view block,
+                                     std::string* out,
+                                     Window window) const {
+  SKEP_ASSIGN_OR_RETURN(const std::string_view body, Compress(block, window));
+  if (body.empty()) {
     AppendStored(block, out);
   } else {
-    AppendHeader(length, /*stored=*/false, out);
-    out->append(scratch_.get(), length);
+    AppendHeader(body.size(), /*stored=*/false, out);
+    out->append(body);
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/status/status.h>
@@ -86,6 +87,8 @@ class ColumnWriter {
   virtual bool IsFull() const;
 
   void AddChild(std::unique_ptr<ColumnWriter> child) { children_.push_back(std::move(child)); }
+  // Until they are added again, the children have to be given their groups and values separately.
+  std::vector<std::unique_ptr<ColumnWriter>> TakeChildren() { return std::exchange(children_, {}); }
   uint32_t column() const { return column_; }
   const std::vector<std::unique_ptr<ColumnWriter>>& children() const { return children_; }
 

@@ -1,9 +1,14 @@
 #include "storage/format/orc/write/stripe_writer.h"
 
+#include <algorithm>
+#include <functional>
+#include <numeric>
 #include <string>
 #include <utility>
 
 #include "storage/base/crc32c.h"
+#include "storage/base/parallel.h"
+#include "storage/base/status_macros.h"
 #include "storage/format/orc/checksums.h"
 #include "storage/format/orc/write/tail_writer.h"
 
@@ -103,8 +108,49 @@ StripeWriter::StripeWriter(const ColumnContext& context,
   Flatten(root_.get(), &columns_);
 }
 
+absl::Status StripeWriter::AppendTo(ColumnWriter& column, int64_t rows, AppendPart append) const {
+  int64_t in_group = group_rows();
+  for (int64_t from = 0; from < rows; in_group = 0) {
+    if (in_group == 0) column.StartGroup();
+    const int64_t count = std::min(stride_ == 0 ? rows : stride_ - in_group, rows - from);
+    SKEP_RETURN_IF_ERROR(append(from, count));
+    if (in_group + count == stride_) column.EndGroup();
+    from += count;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StripeWriter::Append(int64_t rows, AppendPart append) {
+  SKEP_RETURN_IF_ERROR(AppendTo(*root_, rows, append));
+  rows_ += static_cast<uint64_t>(rows);
+  return absl::OkStatus();
+}
+
+absl::Status StripeWriter::AppendInParallel(int64_t rows,
+                                            AppendPart append,
+                                            ColumnWriter& row,
+                                            const arrow::ArrayDataVector& fields,
+                                            int64_t first,
+                                            int threads) {
+  std::vector<std::unique_ptr<ColumnWriter>> columns = row.TakeChildren();
+  // The largest begins, so that the threads end together.
+  std::vector<size_t> order(columns.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::sort(order, std::greater(), [&](size_t i) { return columns[i]->size(); });
+  const absl::Status status =
+      ParallelFor({.threads = static_cast<size_t>(threads)}, order.size(), [&](size_t i) {
+        ColumnWriter& column = *columns[order[i]];
+        return AppendTo(column, rows, [&](int64_t from, int64_t count) {
+          return column.Append(*fields[order[i]], first + from, count);
+        });
+      });
+  absl::Status all = status.ok() ? Append(rows, append) : status;
+  for (std::unique_ptr<ColumnWriter>& column : columns) row.AddChild(std::move(column));
+  return all;
+}
+
 absl::StatusOr<FinishedStripe> StripeWriter::End() {
-  if (group_rows_ > 0) EndGroup();
+  if (group_rows() > 0) root_->EndGroup();
   SKEP_RETURN_IF_ERROR(root_->Finish());
   FinishedStripe stripe;
   StripeOutput out(context_, &stripe);

@@ -2,14 +2,13 @@
 
 // A stripe while it is written: row groups of its columns, and at the end its bytes.
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
-#include "storage/base/status_macros.h"
 #include "storage/format/orc/write/column_writer.h"
 
 namespace skep::orc {
@@ -34,36 +33,31 @@ class StripeWriter {
 
   // Calls `append(from, count)` for `rows` rows in parts that do not cross row groups; it adds
   // these rows to the root.
-  template <class AppendPart>
-  absl::Status Append(int64_t rows, const AppendPart& append) {
-    for (int64_t from = 0; from < rows;) {
-      if (group_rows_ == 0) root_->StartGroup();
-      const int64_t room = stride_ == 0 ? rows : stride_ - group_rows_;
-      const int64_t count = std::min(room, rows - from);
-      SKEP_RETURN_IF_ERROR(append(from, count));
-      from += count;
-      rows_ += static_cast<uint64_t>(count);
-      group_rows_ += count;
-      if (group_rows_ == stride_) EndGroup();
-    }
-    return absl::OkStatus();
-  }
+  using AppendPart = absl::FunctionRef<absl::Status(int64_t from, int64_t count)>;
+  absl::Status Append(int64_t rows, AppendPart append);
+  // Likewise, but `append` leaves out the fields of the struct `row`. They get the slots of
+  // `fields` from `first` on, on several threads. No row may be null.
+  absl::Status AppendInParallel(int64_t rows,
+                                AppendPart append,
+                                ColumnWriter& row,
+                                const arrow::ArrayDataVector& fields,
+                                int64_t first,
+                                int threads);
 
   // Returns index, data, footer and checksums of the stripe, which has rows, and starts the next
   // one.
   absl::StatusOr<FinishedStripe> End();
 
  private:
-  void EndGroup() {
-    root_->EndGroup();
-    group_rows_ = 0;
+  int64_t group_rows() const {
+    return static_cast<int64_t>(stride_ == 0 ? rows_ : rows_ % stride_);
   }
+  absl::Status AppendTo(ColumnWriter& column, int64_t rows, AppendPart append) const;
 
   const ColumnContext context_;
   std::unique_ptr<ColumnWriter> root_;
   std::vector<ColumnWriter*> columns_;  // by id
   const int64_t stride_;
-  int64_t group_rows_ = 0;
   uint64_t rows_ = 0;
 };
 

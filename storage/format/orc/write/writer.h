@@ -33,6 +33,7 @@ struct WriterOptions {
   std::map<std::string, std::string> user_metadata;
   // Shared with other writers of this thread; must outlive the writer. nullptr: none.
   MemoryBudget* budget = nullptr;
+  int threads = 1;  // that encode the columns of a large batch, with the caller's
   // Labels the file as ORC Java writer version 6 (Hive 3), whose decimal bounds readers ignore.
   // Only such a file can take stripes from a file that HasUnreliableDecimalBounds.
   bool unreliable_decimal_bounds = false;
