@@ -10,7 +10,8 @@ set_target_properties(skep_duckdb_extension PROPERTIES INSTALL_RPATH "$ORIGIN")
 # The code that runs for each row.
 set(per_row engine/*.cc kernels/*.cc translate/conversions.cc translate/decimals.cc statements/writes/change_writer.cc)
 skep_module(client_sql_engine PROFILE arrow SOURCES ${per_row}
-  HOT engine/vector_writer.cc engine/vectors.cc kernels/regex.cc statements/writes/change_writer.cc
+  HOT engine/vector_writer.cc engine/vectors.cc kernels/json_path.cc kernels/regex.cc kernels/time_patterns.cc
+      statements/writes/change_writer.cc
   PUBLIC skep::client_table ${SKEP_DUCKDB} skep::arrow absl::synchronization
   PRIVATE absl::strings absl::time fmt::fmt OpenSSL::Crypto PkgConfig::pcre2 pugixml::pugixml ZLIB::ZLIB
           nlohmann_json::nlohmann_json)
