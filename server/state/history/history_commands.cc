@@ -64,6 +64,35 @@ absl::StatusOr<PinnedTable> PinHistory(
   return PinnedTable{*table, txn->row.open_time - s.RetentionOf(*table).history};
 }
 
+// When the oldest transaction that pins the table began, or else now. After a start all of them pin
+// every table, and then only the first one matters, and those that are older than it.
+Timestamp OldestReader(const State::Impl& s, const TableRow& table, Now now) {
+  constexpr int kMaxOlder = 200;
+  Timestamp oldest = now.wall;
+  CommitSeq below;  // above the snapshots of the older ones
+  const auto note = [&](const TxnFacts& txn) {
+    if (txn.open_time >= oldest) return;
+    if (s.pins.PinsEveryTable(txn.id)) {
+      oldest = txn.open_time;
+    } else {
+      below = std::max(below, txn.snapshot_seq.Next());
+    }
+  };
+  int seen = 0;
+  for (const auto& [id, txn] : s.txns.open()) {
+    note(txn.row);
+    if (txn.row.open_time >= oldest && id >= s.txns.in_time_order_from()) break;
+    if (++seen < kMaxOlder) continue;
+    below = CommitSeq(INT64_MAX);
+    break;
+  }
+  for (const auto& [id, txn] : s.lingering) {
+    if (txn.open_time < oldest && !s.lingering_leases.IsOver(id, now.mono)) note(txn);
+  }
+  for (const Pin& pin : s.PinsBelow(table, below, now)) oldest = std::min(oldest, pin.open_time);
+  return oldest;
+}
+
 }  // namespace
 
 Retention State::Impl::RetentionOf(const TableRow& table) const {
@@ -183,9 +212,7 @@ TrashLimits History::ExpireHistory(TableId table, Now now, Unit& unit) {
   Impl& s = *impl_;
   const TableRow* const row = s.registry.Find(table);
   if (row == nullptr) return {};
-  Timestamp oldest_reader = now.wall;
-  for (const Pin& pin : impl_->parts.compactions.PinsOf(table, now))
-    oldest_reader = std::min(oldest_reader, pin.open_time);
+  const Timestamp oldest_reader = OldestReader(s, *row, now);
   const std::chrono::milliseconds retention = s.RetentionOf(*row).history;
   s.history.Expire(table, oldest_reader - retention, now.wall, unit.effects());
   const Timestamp erased = s.history.ErasedAt(table);

@@ -81,11 +81,16 @@ OpenTxn* TxnTable::Find(TxnId id) { return open_.Find(id); }
 
 const OpenTxn* TxnTable::Find(TxnId id) const { return open_.Find(id); }
 
+void TxnTable::NoteOpenTime(const TxnFacts& txn) {
+  if (txn.open_time < std::exchange(last_open_time_, txn.open_time)) in_time_order_from_ = txn.id;
+}
+
 OpenTxn& TxnTable::Open(TxnFacts facts, Unit& unit) {
   facts.id = std::exchange(next_, next_.Next());
   changed_ = unit.seq();
   OpenTxn& txn = open_.Insert(facts.id);
   txn.row = std::move(facts);
+  NoteOpenTime(txn.row);
   txn.previous_opened = std::exchange(last_opened_, txn.row.opened_seq);
   Save(txn, unit);
   return txn;
@@ -212,6 +217,7 @@ void TxnTable::Load(const StoredState& stored, Clients& clients) {
     OpenTxn& txn = open_.Insert(id);
     txn.row = FactsOf(row, clients);
     txn.row.loaded = true;
+    NoteOpenTime(txn.row);
     opened[id] = row.opened_seq;
   }
   for (const auto& [key, row] : stored.resolved_txns) {

@@ -91,6 +91,8 @@ class TxnTable {
   int64_t aborted_count() const { return aborted_.count(); }
   using OpenTxns = IdMap<TxnId, OpenTxn>;
   const OpenTxns& open() const { return open_; }
+  // From this id on, open times grow with the ids. Before it, the clock has gone back.
+  TxnId in_time_order_from() const { return in_time_order_from_; }
   size_t list_entries() const { return open_.size() + aborted_.interval_count() - unlisted_; }
   const AbortedIntervals& aborted() const { return aborted_; }
 
@@ -139,11 +141,14 @@ class TxnTable {
     ResolvedTxnRow row;
     CommitSeq previous_opened;
   };
+  void NoteOpenTime(const TxnFacts& txn);
   ValidIds MakeList(CommitSeq seq) const;
   void RaiseCleaned(TxnId to);
 
   TxnId next_{1};
   OpenTxns open_;
+  TxnId in_time_order_from_;
+  Timestamp last_open_time_{};
   AbortedIntervals aborted_;
   IdSet lost_;
   TxnId cleaned_;            // of the aborted ids up to here, lists name only `still_listed_`
