@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "proto/wire/release.h"
 #include "server/daemon/config/setting_table.h"
 #include "server/daemon/config/setting_values.h"
 #include "server/daemon/part_options.h"
@@ -14,7 +15,6 @@
 #include "server/daemon/signals.h"
 #include "server/daemon/store_options.h"
 #include "server/daemon/unix_socket.h"
-#include "proto/wire/release.h"
 #include "server/duties/table_move.h"
 #include "server/engine/engine_service.h"
 #include "server/rpc/check_gate.h"
@@ -24,6 +24,7 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/remote/hdfs/mount_table.h"
+#include "storage/remote/key_scan.h"
 
 namespace skep::daemon {
 
@@ -123,7 +124,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
   });
   server_->core().OnEvents([this](const auto& events) { activity_.Record(events); });
   port_ = std::make_unique<LoopCommandPort>(*server_);
-  duties::TableChecker::Options checks;
+  duties::TableChecker::Options checks{.scan_keys = fs::remote::ScanKeys};
   if (backend_.UnreviewedRestore().empty()) {
     checks.is_store_current = [this](const std::string& location) {
       duties::RootIdentity* const root = roots_.Find(location);

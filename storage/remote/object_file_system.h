@@ -35,6 +35,8 @@ class ObjectFileSystem : public RemoteFileSystem {
   // Deletes only the marker, so what is added after the listing stays.
   absl::Status RemoveEmptyDirectory(const std::string& dir) override;
 
+  ObjectStore& store() { return *store_; }
+
  private:
   absl::StatusOr<ObjectInfo> Head(const Operation& operation);
   absl::StatusOr<bool> HasBareMarker(const Operation& operation);

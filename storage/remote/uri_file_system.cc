@@ -17,6 +17,7 @@
 #include "storage/remote/hdfs/mount_table.h"
 #include "storage/remote/hdfs/view_file_system.h"
 #include "storage/remote/hdfs/webhdfs_file_system.h"
+#include "storage/remote/key_scan.h"
 #include "storage/remote/s3/s3_store.h"
 
 namespace skep::fs {
@@ -90,6 +91,14 @@ class Mounts {
 };
 
 }  // namespace
+
+absl::Status remote::ScanKeys(const std::string& dir,
+                              const std::string& after,
+                              const KeyVisit& visit) {
+  if (!IsOnS3(dir)) return absl::UnimplementedError(dir + " is not on S3");
+  SKEP_ASSIGN_OR_RETURN(const UriFileSystem::Route route, Mounts::Get().Find(dir));
+  return ScanS3Keys(*route.fs, route.path, after, visit);
+}
 
 UriFileSystem::UriFileSystem() : ForwardingFileSystem(Mounts::Get().local()) {}
 

@@ -10,6 +10,7 @@ namespace skep::duties {
 struct ParallelLister::Request {
   std::string location;
   std::vector<std::string> waiting;
+  std::shared_ptr<const std::atomic<bool>> stop;
   Visit visit;
   Done done;
   int tasks = 1;  // posted or running
@@ -19,10 +20,14 @@ struct ParallelLister::Request {
 
 void ParallelLister::List(std::string location,
                           std::vector<std::string> partitions,
+                          std::shared_ptr<const std::atomic<bool>> stop,
                           Visit visit,
                           Done done) {
-  auto request = std::make_shared<Request>(
-      Request{std::move(location), std::move(partitions), std::move(visit), std::move(done)});
+  auto request = std::make_shared<Request>(Request{std::move(location),
+                                                   std::move(partitions),
+                                                   std::move(stop),
+                                                   std::move(visit),
+                                                   std::move(done)});
   executor_.Post([this, request = std::move(request)] { ListNext(request); });
 }
 
@@ -32,6 +37,7 @@ void ParallelLister::ListNext(const std::shared_ptr<Request>& request) {
   std::string partition;
   {
     absl::ReleasableMutexLock lock(&mutex_);
+    if (*request->stop) request->status = absl::CancelledError();
     if (request->waiting.empty() || !request->status.ok()) {
       if (--request->tasks > 0) {
         --shared_listings_;

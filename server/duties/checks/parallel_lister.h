@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,8 +32,13 @@ class ParallelLister {
 
   // `partitions` are directories below `location`; the empty name is `location` itself, and the
   // only one that must exist. `done` runs on the executor, with the first error. A refused read
-  // does not stop the other listings, and any other error takes its place.
-  void List(std::string location, std::vector<std::string> partitions, Visit visit, Done done);
+  // does not stop the other listings, and any other error takes its place. Once `stop` is set,
+  // the error is CANCELLED.
+  void List(std::string location,
+            std::vector<std::string> partitions,
+            std::shared_ptr<const std::atomic<bool>> stop,
+            Visit visit,
+            Done done);
 
  private:
   struct Request;

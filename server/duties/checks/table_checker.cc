@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/properties/ownership.h"
 #include "storage/table/partition_walk.h"
@@ -83,9 +84,11 @@ void TableChecker::Begin(const state::State& state, TableId table) {
   if (stopped_ || !target || (condition.is_suspended() && !condition.awaits_check()) ||
       running_.contains(table))
     return;
-  const RunningCheck& check = running_[table] = {Target{*target, ++checks_begun_}};
-  const bool may_admit = condition.awaits_check() && options_.is_store_current &&
-                         state.catalog().PartitionCount(table) > options_.many_partitions;
+  const RunningCheck& check = running_[table] = {Target{*target}};
+  const bool is_large = state.catalog().PartitionCount(table) > options_.many_partitions;
+  if (is_large && options_.scan_keys && fs::IsOnS3(target->location))
+    ScanKeys(check.target, state.files().StoredPartitions(table));
+  const bool may_admit = is_large && condition.awaits_check() && options_.is_store_current;
   executor_.Post([this, may_admit, target = check.target] {
     if (may_admit && options_.is_store_current(target.location) && fs_.Stat(target.location).ok()) {
       InLoop(target, [this, table = target.id](state::State& now, state::Now) {
@@ -117,7 +120,10 @@ bool TableChecker::Await(const state::State& state,
 
 void TableChecker::Stop() {
   stopped_ = true;
-  for (auto& [table, check] : running_) WakeAll(check.waiters);
+  for (auto& [table, check] : running_) {
+    *check.target.has_ended = true;
+    WakeAll(check.waiters);
+  }
 }
 
 // Leaves out what only the table's clients may list.
@@ -128,7 +134,24 @@ void TableChecker::List(const Target& target,
   auto finish = [done = std::move(done)](const absl::Status& status) mutable {
     done(fs::IsRefusedRead(status) ? absl::OkStatus() : status);
   };
-  lister_.List(target.location, std::move(directories), std::move(visit), std::move(finish));
+  lister_.List(target.location,
+               std::move(directories),
+               target.has_ended,
+               std::move(visit),
+               std::move(finish));
+}
+
+// Usually ends the check long before Descend would. That runs meanwhile, because it admits readers
+// early, and because the number of keys is not known in advance. It also reports any failure.
+void TableChecker::ScanKeys(const Target& target, std::vector<std::string> partitions) {
+  constexpr size_t kKeysPerFile = 3;  // with its directory's marker and _orc_acid_version
+  if (std::cmp_greater(target.files, kMaxKeysPerPartition * partitions.size() / kKeysPerFile))
+    return;
+  executor_.Post([this, target, partitions = std::move(partitions)] {
+    if (!fs_.Stat(target.location).ok()) return;  // a scan notices no missing directory or root
+    auto survey = SurveyByKeys(options_.scan_keys, target, partitions, *target.has_ended);
+    if (survey.ok()) Judge(target, std::move(survey), Concluding(target.id));
+  });
 }
 
 // Finds the leaf directories, registered or not, one level at a time.
@@ -234,8 +257,7 @@ void TableChecker::InLoop(const Target& target,
   port_.Run(
       [this, target, command = std::move(command)](
           state::State& state, state::Now now, state::Unit&) mutable {
-        const auto check = running_.find(target.id);
-        if (check == running_.end() || check->second.target.number != target.number) return;
+        if (*target.has_ended) return;
         const TableRow* const row = state.catalog().FindTable(target.id);
         const Condition condition = state.files().ConditionOf(target.id);
         const bool is_wanted =
@@ -263,6 +285,9 @@ void TableChecker::Allow(state::State& state, TableId table, bool Condition::* u
   WakeAll(running_.at(table).waiters);
 }
 
-void TableChecker::End(TableId table) { WakeAll(running_.extract(table).mapped().waiters); }
+void TableChecker::End(TableId table) {
+  *running_.at(table).target.has_ended = true;
+  WakeAll(running_.extract(table).mapped().waiters);
+}
 
 }  // namespace skep::duties

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,6 +11,7 @@
 
 #include <absl/status/status.h>
 
+#include "server/duties/checks/key_survey.h"
 #include "server/duties/checks/parallel_lister.h"
 #include "server/duties/checks/table_survey.h"
 #include "server/duties/command_port.h"
@@ -45,6 +47,7 @@ class TableChecker {
     // Whether nothing suggests that the store is an older copy, for the table at that location.
     // Otherwise its writes wait for the whole check. Called on the executor.
     std::function<bool(const std::string&)> is_store_current = nullptr;
+    KeyScan scan_keys = nullptr;  // for large tables on S3
   };
   // Called inside a command, so it may only post or notify.
   using Waiter = std::function<void()>;
@@ -73,7 +76,8 @@ class TableChecker {
 
  private:
   struct Target : state::SweepTarget {
-    int64_t number = 0;  // of the check, whose tasks may outlast it
+    // For the check's tasks, which may outlast it.
+    std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>();
   };
   using Condition = state::TableCondition;
   using Then = absl::AnyInvocable<void(state::State&, state::Now, const Condition&)>;
@@ -87,6 +91,7 @@ class TableChecker {
             std::vector<std::string> directories,
             ParallelLister::Visit visit,
             ParallelLister::Done done);
+  void ScanKeys(const Target& target, std::vector<std::string> partitions);
   void Descend(const Target& target, size_t level, std::vector<std::string> directories);
   void CheckLeaves(const state::State& state, const Target& target, std::vector<std::string> all);
   void CheckAsked(const Target& target, std::vector<std::string> partitions);
@@ -103,7 +108,6 @@ class TableChecker {
   fs::FileSystem& fs_;
   ParallelLister lister_;
   std::map<TableId, RunningCheck> running_;
-  int64_t checks_begun_ = 0;
   bool stopped_ = false;
 };
 

@@ -54,16 +54,19 @@ Condition ConditionAfter(const absl::Status& error, const state::SweepTarget& ta
 
 }  // namespace
 
+void SurveyedDirectory::Add(const fs::DirEntry& entry) {
+  is_empty = false;
+  has_others |= !acid::IsHiddenName(entry.name) && !acid::DirKindOf(entry.name);
+  if (entry.kind != fs::EntryKind::kDirectory) return;
+  has_trash |= entry.name == acid::kTrashDir;
+  has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
+  const auto name = acid::ParseDirName(entry.name);
+  if (name.ok() && name->has_value()) listing.dirs.push_back({.name = **name});
+}
+
 SurveyedDirectory SurveyDirectory(const std::vector<fs::DirEntry>& entries) {
-  SurveyedDirectory found{.is_empty = entries.empty()};
-  for (const fs::DirEntry& entry : entries) {
-    found.has_others |= !acid::IsHiddenName(entry.name) && !acid::DirKindOf(entry.name);
-    if (entry.kind != fs::EntryKind::kDirectory) continue;
-    found.has_trash |= entry.name == acid::kTrashDir;
-    found.has_temporary |= acid::ParseCompactorTempDirName(entry.name).has_value();
-    const auto name = acid::ParseDirName(entry.name);
-    if (name.ok() && name->has_value()) found.listing.dirs.push_back({.name = **name});
-  }
+  SurveyedDirectory found;
+  for (const fs::DirEntry& entry : entries) found.Add(entry);
   return found;
 }
 

@@ -19,8 +19,10 @@
 namespace skep::duties {
 
 struct SurveyedDirectory {
+  void Add(const fs::DirEntry& entry);
+
   acid::Listing listing;  // names of bases and deltas only
-  bool is_empty = false;
+  bool is_empty = true;
   bool has_trash = false;
   bool has_temporary = false;
   bool has_others = false;  // visible entries beside the bases and deltas, such as original files

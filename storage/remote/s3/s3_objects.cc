@@ -70,12 +70,15 @@ absl::Status ConfirmS3Object(S3Client& client, const Operation& operation, int64
 absl::StatusOr<ObjectListing> ListS3Objects(S3Client& client,
                                             const Operation& operation,
                                             const std::string& prefix,
-                                            ListScope scope) {
+                                            ListScope scope,
+                                            const std::string& after,
+                                            const KeyVisit& visit) {
   S3Request request{.operation = operation,
                     .query = {{"list-type", "2"}, {"prefix", prefix}},
                     .result = "ListBucketResult"};
   if (scope != ListScope::kTree) request.query["delimiter"] = "/";
   if (scope == ListScope::kFirstKey) request.query["max-keys"] = "1";
+  if (visit) request.query["start-after"] = prefix + after;
   return ListPages(operation, scope, [&](const std::string& token) -> ListedPage {
     if (!token.empty()) request.query["continuation-token"] = token;
     const absl::StatusOr<HttpResponse> reply = client.Send(request);
@@ -83,7 +86,12 @@ absl::StatusOr<ObjectListing> ListS3Objects(S3Client& client,
     if (absl::IsNotFound(reply.status()))
       return token.empty() ? std::optional(ObjectListing()) : std::nullopt;
     SKEP_RETURN_IF_ERROR(reply.status());
-    return ParseS3Listing(reply->body, prefix);
+    std::optional<ObjectListing> page = ParseS3Listing(reply->body, prefix);
+    if (!page || !visit) return page;
+    for (const ObjectListing::Object& object : std::exchange(page->objects, {})) {
+      if (!visit(std::string_view{object.key}.substr(prefix.size()))) return ObjectListing();
+    }
+    return page;
   });
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "storage/fs/file_system.h"
+#include "storage/remote/key_scan.h"
 #include "storage/remote/s3/s3_client.h"
 #include "storage/remote/s3/s3_reply.h"
 
@@ -22,11 +23,14 @@ absl::StatusOr<S3Object> HeadS3Object(S3Client& client, const Operation& operati
 // An error unless the object exists and has this size.
 absl::Status ConfirmS3Object(S3Client& client, const Operation& operation, int64_t size);
 
-// What starts with `prefix` in the bucket of `operation`.
+// What starts with `prefix` in the bucket of `operation`. If there is a `visit`, it gets the
+// objects instead, as in ScanKeys.
 absl::StatusOr<ObjectListing> ListS3Objects(S3Client& client,
                                             const Operation& operation,
                                             const std::string& prefix,
-                                            ListScope scope);
+                                            ListScope scope,
+                                            const std::string& after = "",
+                                            const KeyVisit& visit = nullptr);
 
 // Copies at most 5 GB on the server, and confirms the result. The copy is encrypted as the settings
 // say, or else with the source's KMS key.

@@ -24,6 +24,7 @@ from tests.support.storage.warehouses import environment_without_settings, wareh
 
 FLOOR = 2.0  # seconds from `daemon.ready` to the rows of the small table
 WRITE_FLOOR = 4
+ENGINE_FLOOR = 10  # seconds until an engine has its first write id
 
 
 class LargeS3(MockS3):
@@ -53,7 +54,8 @@ class LargeS3(MockS3):
         if len(self.index) != len(self.objects):  # after a change in bulk
             self.index = sorted(self.objects)
         prefix, limit = query.get("prefix", ""), int(query.get("max-keys", 1000))
-        at = bisect.bisect_left(self.index, query.get("continuation-token", prefix))
+        at = max(bisect.bisect_left(self.index, query.get("continuation-token", prefix)),
+                 bisect.bisect_right(self.index, query.get("start-after", "")))
         entries: list[str] = []
         while at < len(self.index) and (key := self.index[at]).startswith(prefix):
             if len(entries) == limit:
@@ -110,6 +112,16 @@ def fill(server: LargeS3, skepctl: list[str], root: str, partitions: int) -> Non
     run(skepctl, "sql", "CREATE TABLE small (k int); INSERT INTO small VALUES (7)")
 
 
+def add_deltas(server: LargeS3) -> None:
+    """Gives every partition the keys of the first. The store has no record of them, but the check must pass over them."""
+    first = "warehouse/default.db/large/p=0/"
+    with server.lock:
+        delta = {key.removeprefix(first): value for key, value in server.objects.items() if key.startswith(first)}
+        partitions = [key for key in server.objects if key.startswith(first[:-2]) and key.count("/") == first.count("/")]
+        server.objects.update({partition + name: value for partition in partitions for name, value in delta.items()})
+        server.index = sorted(server.objects)
+
+
 def allocate_as_engine(build: Path, port: int) -> None:
     """Gets a write id of the large table from the metastore endpoint, as Hive and Trino do before they write."""
     sys.path.append(str(build / "tests/support/hive"))
@@ -155,11 +167,20 @@ def main() -> None:
             ratio = use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "") / small_write
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
+
+        def allocate(what: str) -> float:
+            requests, took = server.requests, seconds(lambda: allocate_as_engine(options.build, port))
+            print(f"{what:60} {took:7.2f} s, {server.requests - requests:,} requests", flush=True)
+            return took
+
         with start("--thrift.listen", str(port)):
-            for what in ("an engine gets its first write id of the large table", "and its second"):
-                print(f"{what:60} {seconds(lambda: allocate_as_engine(options.build, port)):7.2f} s", flush=True)
+            engine = allocate(f"an engine's first write id of the large table (floor: {ENGINE_FLOOR} s)")
+            allocate("and its second")
+        add_deltas(server)
+        with start("--thrift.listen", str(port)):
+            engine = max(engine, allocate("its first, with a delta in each partition"))
     print(f"first write, large / small: {ratio:.2f} (floor {WRITE_FLOOR}, goal 2)")
-    sys.exit(0 if max(small, busy) <= FLOOR and ratio <= WRITE_FLOOR else "below the floor")
+    sys.exit(0 if max(small, busy) <= FLOOR and ratio <= WRITE_FLOOR and engine <= ENGINE_FLOOR else "below the floor")
 
 
 if __name__ == "__main__":

@@ -130,7 +130,7 @@ class MockS3(MockServer):
                 sizes[key[: slash + 1]] = None
             else:
                 sizes[key] = len(data)
-        names = sorted(name for name in sizes if name > query.get("continuation-token", ""))
+        names = sorted(name for name in sizes if name > query.get("continuation-token", query.get("start-after", "")))
         page = names[: min(PAGE_SIZE, int(query.get("max-keys", PAGE_SIZE)))]
         more = {"IsTruncated": "true", "NextContinuationToken": page[-1]} if page != names else {}
         entries = (element("CommonPrefixes", Prefix=name) if sizes[name] is None else element("Contents", Key=name, Size=sizes[name])

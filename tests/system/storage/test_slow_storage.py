@@ -166,6 +166,8 @@ class Queries(SlowStorageTest):
 
 
 class LargeTable(SlowStorageTest):
+    """The storage refuses a scan of keys, so each partition is listed, as on HDFS."""
+
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
@@ -180,6 +182,7 @@ class LargeTable(SlowStorageTest):
             self.server.objects.update({f"{path_of(location)[1:]}/p={p}/": (b"", 0) for p in range(1001)})
         self.ctl("register", "table", table, location, "--timeout", "2m")
         self.stop_daemon()
+        self.server.inject("start-after=", lambda _: s3_error(400, "InvalidArgument"), times=10**6)
         return table
 
     def add_foreign_delta(self, partition: str, write_id: int = 2) -> None:
