@@ -53,7 +53,7 @@ class Ingester {
     SKEP_RETURN_IF_ERROR(FindTable());
     SKEP_RETURN_IF_ERROR(inputs_.Open(stored_position_));
     if (target_.columns.empty()) SKEP_RETURN_IF_ERROR(InferTable());
-    SKEP_RETURN_IF_ERROR(inputs_.Start(target_));
+    SKEP_RETURN_IF_ERROR(inputs_.Start(target_, load_));
     SKEP_RETURN_IF_ERROR(ReadRows());
     if (options_.overwrite && progress_.rows == 0) {
       return InputError(options_.table.ToString(),
@@ -67,7 +67,6 @@ class Ingester {
     SKEP_ASSIGN_OR_RETURN(target_, TargetOf(table));
     target_.fixed_partition = !options_.partition.empty();
     target_.merging = options_.merge.has_value();
-    target_.keeps_spellings = options_.create.has_value();
     return absl::OkStatus();
   }
 
@@ -113,11 +112,11 @@ class Ingester {
     if (options_.dry_run) options_.on_create(spec);
     SKEP_RETURN_IF_ERROR(
         SetTarget({.columns = spec.columns, .partition_columns = spec.partition_columns}));
-    target_.fields = fields;
-    target_.keeps_spellings = !inputs_.is_surveyed();
+    load_.fields = fields;
+    load_.keeps_spellings = !inputs_.is_surveyed();
     for (const Column& column : target_.columns) {
       const ValueEvidence& values = found.Field(column.name, column.name).values;
-      target_.conventions.push_back(IsTextType(column.type) ? Convention() : values.Shown());
+      load_.conventions.push_back(IsTextType(column.type) ? Convention() : values.Shown());
     }
     return absl::OkStatus();
   }
@@ -181,6 +180,7 @@ class Ingester {
   fs::PosixFileSystem fs_;
   const IngestOptions& options_;
   Target target_;
+  LoadState load_{.keeps_spellings = options_.create.has_value()};  // before the first file
   std::optional<client::TableSpec> pending_table_;
   InputFiles inputs_;
   std::unique_ptr<WriteQueue> writes_;

@@ -63,8 +63,9 @@ absl::StatusOr<FieldEvidence> InputFiles::Survey() {
   return table;
 }
 
-absl::Status InputFiles::Start(const Target& target) {
+absl::Status InputFiles::Start(const Target& target, LoadState load) {
   target_ = target;
+  load_ = std::move(load);
   return StartNext(std::move(first_));
 }
 

@@ -20,7 +20,9 @@ namespace skep::ingest {
 class InputFiles {
  public:
   // `fs` and `options` must outlive this.
-  InputFiles(fs::FileSystem& fs, const IngestOptions& options) : fs_(fs), options_(options) {}
+  InputFiles(fs::FileSystem& fs, const IngestOptions& options) : fs_(fs), options_(options) {
+    source_options_.load = &load_;
+  }
 
   // Comes first. `position` is empty, or what Position returned in an earlier ingest. Errors, also
   // of Next: kInvalidRequest if it is not a position in these inputs.
@@ -37,7 +39,7 @@ class InputFiles {
   bool is_surveyed() const { return surveyed_; }
 
   // As in RowSource.
-  absl::Status Start(const Target& target);
+  absl::Status Start(const Target& target, LoadState load);
   absl::StatusOr<format::BatchPtr> Next(int64_t max_rows);
   RowPlaces Places() const { return input_->Places(); }
   std::vector<int> GivenColumns() const { return path_columns_.AddTo(input_->GivenColumns()); }
@@ -50,7 +52,8 @@ class InputFiles {
 
   fs::FileSystem& fs_;
   const IngestOptions& options_;
-  const SourceOptions source_options_{options_.input};
+  LoadState load_;
+  SourceOptions source_options_{options_.input};
   Target target_;
   std::vector<InputPath> paths_;
   PathColumns path_columns_;  // of `input_`

@@ -145,7 +145,7 @@ class JsonSource final : public TextSource {
           strings[*index].Add(member.text);
       }
     }
-    values_.Start(target, strings);
+    values_.Start(*options_.load, strings);
     if (names.empty()) return absl::OkStatus();
     // A key that the first rows lack may still come, so only partition columns are insisted on.
     SourceOptions quiet = options_;
@@ -318,6 +318,12 @@ class JsonSource final : public TextSource {
     for (const JsonValue& child : value.children) {
       const bool is_column = &field == &*survey_;
       const std::string key = is_column ? NormalizeColumnName(child.key) : AsciiLower(child.key);
+      if (is_column && key.empty())
+        return InputError(
+            input_->name(),
+            fmt::format("the key {} has no letter or digit to name a column by; rename "
+                        "it, or create the table first and give --ignore-extra-columns",
+                        format::QuotedValue(child.key)));
       const size_t known = field.fields.size();
       FieldEvidence& member = field.Field(key,
                                           is_column                               ? key
@@ -331,6 +337,16 @@ class JsonSource final : public TextSource {
                         kMaxKeysOfObject,
                         kMaxKeys,
                         format::QuotedValue(child.key)));
+      }
+      if (field.fields.size() > known) member.spelling = child.key;
+      if (!AsciiEqualsIgnoreCase(member.spelling, child.key) && !member.spelling.empty()) {
+        return InputError(
+            input_->name(),
+            fmt::format("the keys {} and {} would both be the column `{}`; rename one, "
+                        "or create the table first if they mean the same",
+                        format::QuotedValue(member.spelling),
+                        format::QuotedValue(child.key),
+                        key));
       }
       SKEP_RETURN_IF_ERROR(Observe(child, member));
     }

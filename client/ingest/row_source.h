@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -34,20 +33,21 @@ struct Target {
   bool merging = false;
   std::vector<int> defaulted = {};  // the data columns that have a DEFAULT, ascending
   std::vector<int> supplied = {};   // the columns that the input's path has values for
-  // For a new table: its fields in the order of the input, and each column's conventions.
-  std::vector<std::string> fields = {};
-  std::vector<Convention> conventions = {};
-  bool keeps_spellings = false;  // the types may have been inferred from other rows
-  std::shared_ptr<EarlierNulls> nulls = std::make_shared<EarlierNulls>();  // shared by the files
 
   bool IsSupplied(size_t column) const {
     return std::ranges::count(supplied, static_cast<int>(column)) > 0;
   }
 
-  friend bool operator==(const Target& a, const Target& b) {
-    return std::tie(a.columns, a.data_columns, a.fixed_partition, a.merging, a.defaulted) ==
-           std::tie(b.columns, b.data_columns, b.fixed_partition, b.merging, b.defaulted);
-  }
+  friend bool operator==(const Target&, const Target&) = default;
+};
+
+// What the files of one load share.
+struct LoadState {
+  // For a new table: its fields in the order of the input, and each column's conventions.
+  std::vector<std::string> fields = {};
+  std::vector<Convention> conventions = {};
+  bool keeps_spellings = false;  // the types may have been inferred from other rows
+  EarlierNulls nulls = {};
 };
 
 // With `fixed_partition` and `merging` unset. Errors: kOperationNotAllowed for a view.

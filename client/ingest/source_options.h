@@ -5,9 +5,12 @@
 
 namespace skep::ingest {
 
+struct LoadState;
+
 // The caller's options, as the parsers get them.
 struct SourceOptions : InputOptions {
   Warnings warn{on_warning};
+  LoadState* load = nullptr;  // set for a RowSource
 };
 
 }  // namespace skep::ingest

@@ -68,10 +68,10 @@ void ValueParser::ContinueFrom(const ValueParser& other) {
   keeps_spellings_ = other.keeps_spellings_;
 }
 
-void ValueParser::Start(const Target& target, const std::vector<ValueEvidence>& sample) {
-  conventions_.Start(target.conventions.empty() ? Transformed(sample, &ValueEvidence::Shown)
-                                                : target.conventions);
-  keeps_spellings_ = target.keeps_spellings;
+void ValueParser::Start(const LoadState& load, const std::vector<ValueEvidence>& sample) {
+  conventions_.Start(load.conventions.empty() ? Transformed(sample, &ValueEvidence::Shown)
+                                              : load.conventions);
+  keeps_spellings_ = load.keeps_spellings;
 }
 
 void ValueParser::SetBinaryEncoding(BinaryEncoding encoding, const std::string& input) {

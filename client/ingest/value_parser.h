@@ -38,7 +38,7 @@ class ValueParser {
   // The default is kText. With kDetect, text that may be encoded is refused. Warnings name `input`.
   void SetBinaryEncoding(BinaryEncoding encoding, const std::string& input);
   // `sample` has the first values of each column, unless it holds text.
-  void Start(const Target& target, const std::vector<ValueEvidence>& sample);
+  void Start(const LoadState& load, const std::vector<ValueEvidence>& sample);
 
   // Errors of these: kValueOutOfRange, with a message that does not name the place.
   absl::Status AppendField(std::string_view text, format::ColumnBuilder& out);

@@ -132,7 +132,7 @@ class CsvSplitter {
     }
     // Where an empty field is null, this is the only way to write the empty string.
     const bool empty = to - at_ == 2 && at_[0] == '"' && at_[1] == '"' && layout_.parse.quoting &&
-                       !layout_.marks_nulls;
+                       !layout_.marks_nulls && !layout_.spells_nulls;
     if (doubts_quotes_ && *at_ == '"' && !empty) return Stop(CsvStop::kUndecided);
     Add(at_, empty ? at_ : to, empty ? FieldForm::kQuoted : FieldForm::kBare);
     if (layout_.padded) block_.fields.back() = TrimBlanks(block_.fields.back());

@@ -34,6 +34,7 @@ struct CsvLayout {
   bool lone_cr_is_text = false;  // pandas does not quote it
   bool has_quotes = false;       // they are known to enclose fields
   bool marks_nulls = false;      // null is written \N, so an empty field is a string
+  bool spells_nulls = false;     // likewise as NULL between tabs, as by mysql, which quotes nothing
 };
 
 // Why a row was not parsed.

@@ -79,7 +79,8 @@ class CsvSource final : public TextSource {
       if (!lines_.empty() && (totals_.ok() || !text.empty())) break;
       if (input_->at_end() && text.empty()) {
         SKEP_RETURN_IF_ERROR(totals_);
-        SKEP_RETURN_IF_ERROR(nulls_->Finish(input_->name(), *target_.nulls));
+        SKEP_RETURN_IF_ERROR(CheckRowCount());
+        SKEP_RETURN_IF_ERROR(nulls_->Finish(input_->name(), options_.load->nulls));
         return nullptr;
       }
       SKEP_ASSIGN_OR_RETURN(const bool goes_on, GetPast(block.stop));
@@ -108,6 +109,7 @@ class CsvSource final : public TextSource {
   void Absorb(const TextSource& fork, size_t bytes) override {
     filter_->Absorb(*static_cast<const CsvSource&>(fork).filter_);
     line_ += fork.lines();
+    row_count_ += static_cast<const CsvSource&>(fork).row_count_;
     input_->Consume(bytes);
   }
 
@@ -157,6 +159,18 @@ class CsvSource final : public TextSource {
                                      : ""));
   }
 
+  // The programs that count their rows do not quote a value's line breaks.
+  absl::Status CheckRowCount() const {
+    const std::string_view footer = LastLine(TrimBlanks(input_->text()));
+    if (options_.skip_footer > 0 || row_count_ <= ParseRowCount(footer).value_or(row_count_))
+      return absl::OkStatus();
+    return InputError(input_->name(),
+                      fmt::format("has {}, but ends with {}; if values have line breaks, export "
+                                  "them in quotes, and otherwise give --skip-footer 1",
+                                  Counted(row_count_, "row"),
+                                  format::QuotedValue(footer)));
+  }
+
   // Reads more, or decides the escapes. Returns false if there is nothing to do for now.
   absl::StatusOr<bool> GetPast(CsvStop stop) {
     if (is_fork_) return false;
@@ -174,10 +188,10 @@ class CsvSource final : public TextSource {
   // Without a header, the columns of a row of `width` fields. It may lack those of its directory.
   std::vector<size_t> Positions(size_t width) const {
     std::vector<size_t> positions;
-    for (const auto& column : FindColumnsByName(target_.columns, target_.fields))
+    for (const auto& column : FindColumnsByName(target_.columns, options_.load->fields))
       positions.push_back(column.value_or(0));
     const size_t count = target_.fixed_partition ? target_.data_columns : target_.columns.size();
-    for (size_t i = 0; i < count && target_.fields.empty(); ++i) {
+    for (size_t i = 0; i < count && options_.load->fields.empty(); ++i) {
       if (width >= count || !target_.IsSupplied(i)) positions.push_back(i);
     }
     return positions;
@@ -333,14 +347,16 @@ class CsvSource final : public TextSource {
           if (!targets_[i] || survey_) continue;
           const bool typed = !IsTextType(target_.columns[*targets_[i]].type);
           if (nulls_->MayBeNull(fields[i])) nulls_->Observe(fields[i], block.Forms(row)[i], typed);
-          if (typed && target_.conventions.empty() && !IsNullValue(fields[i], options_.null_text))
+          if (typed && options_.load->conventions.empty() &&
+              !IsNullValue(fields[i], options_.null_text))
             values[*targets_[i]].Add(fields[i]);
         }
       }
     }
-    nulls_->Follow(*target_.nulls);
+    nulls_->Follow(options_.load->nulls);
     reading_.marks_nulls = nulls_->marks_nulls();
-    values_.Start(target_, values);
+    reading_.spells_nulls = nulls_->spells_nulls() && reading_.has_tabs();
+    values_.Start(*options_.load, values);
     filter_.emplace(reading_, options_, names, rows > 0 && std::ranges::count(filled, rows) > 0);
     for (size_t i = 0; survey_ && i < survey_->fields.size(); ++i)
       survey_->fields[i].values.Begin(reading_, options_.decimal_mark);
@@ -369,7 +385,7 @@ class CsvSource final : public TextSource {
   }
 
   absl::Status AppendBlock(const CsvBlock& block) {
-    using Verdict = RowFilter::Verdict;
+    using Verdict = RowVerdict;
     const std::string_view text = input_->text().substr(0, block.bytes);
     const bool valid_utf8 = arrow::util::ValidateUTF8(text);
     int64_t line = line_;
@@ -465,6 +481,7 @@ class CsvSource final : public TextSource {
         return Annotate(status, fmt::format("{}, column `{}`", Line(line), column.name));
     }
     lines_.push_back(line);
+    ++row_count_;
     return absl::OkStatus();
   }
 
@@ -479,7 +496,8 @@ class CsvSource final : public TextSource {
   std::vector<std::optional<size_t>> targets_;  // by field
   size_t required_fields_ = 0;
   bool is_fork_ = false;
-  int64_t line_ = 1;     // of the next byte
+  int64_t line_ = 1;  // of the next byte
+  int64_t row_count_ = 0;
   absl::Status totals_;  // the error if no row follows
   std::optional<format::BatchBuilder> rows_;
   std::vector<int64_t> lines_;  // by row of the batch

@@ -80,14 +80,15 @@ bool IsUnderline(std::string_view line, const std::vector<std::string>& header, 
   return line == JoinText(header, std::string(1, delimiter), dashes);
 }
 
-bool IsRowCount(std::string_view line) {
+std::optional<int64_t> ParseRowCount(std::string_view line) {
   line = TrimBlanks(line);
   if (line.starts_with('(')) line.remove_prefix(1);
   const size_t digits = line.find_first_not_of("0123456789");
-  if (digits == 0 || digits == std::string_view::npos) return false;
+  if (digits == 0 || digits == std::string_view::npos) return std::nullopt;
   constexpr std::string_view kEndings[] = {
       " rows affected)", " row affected)", " rows selected.", " row selected."};
-  return std::ranges::count(kEndings, line.substr(digits)) > 0;
+  if (std::ranges::count(kEndings, line.substr(digits)) == 0) return std::nullopt;
+  return ParseInt64(line.substr(0, digits));
 }
 
 std::string_view LastLine(std::string_view text) {

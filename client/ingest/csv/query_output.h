@@ -2,6 +2,7 @@
 
 // What Hive, Beeline, mysql, SQL*Plus and sqlcmd print for a result. Pure.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,8 +20,8 @@ std::optional<std::string> DescribeScreenLayout(std::string_view text,
 // Whether `line` has a dash for each character of the names in `header`, as from `sqlcmd -W`.
 bool IsUnderline(std::string_view line, const std::vector<std::string>& header, char delimiter);
 
-// Whether `line` is like "(2 rows affected)" or "14 rows selected.".
-bool IsRowCount(std::string_view line);
+// Of a line like "(2 rows affected)" or "14 rows selected.".
+std::optional<int64_t> ParseRowCount(std::string_view line);
 
 // With its line break, which may also be a carriage return.
 std::string_view LastLine(std::string_view text);

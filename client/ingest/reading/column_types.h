@@ -111,6 +111,7 @@ class ValueEvidence {
 // The same for a table, a column or a nested field.
 struct FieldEvidence {
   std::string name;
+  std::string spelling = {};  // of the first JSON key with that name
   ValueEvidence values = {};
   std::optional<HiveType> declared = {};   // by a file that has a schema
   uint8_t json_kinds = 0;                  // a bit for each JsonValue::Kind

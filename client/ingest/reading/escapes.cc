@@ -111,7 +111,8 @@ void Eliminate(std::vector<Trial>& trials,
   const bool escaped = found.escapes && (tabs || !reading.header);
   drop(!tabs && !escaped, [](const Trial& one) { return one.escapes == Escapes::kAll; });
   drop(found.quoting && !escaped, [](const Trial& one) { return !one.quoting; });
-  drop(found.empty_string,
+  // mysql writes NULL as a word, and a value of two quotes as it is.
+  drop(found.empty_string && !reading.spells_nulls && !(tabs && found.null_word),
        [](const Trial& one) { return !one.quoting && one.escapes == Escapes::kNone; });
   drop(reading.header && trials[0].escapes == Escapes::kNone,
        [](const Trial& one) { return one.escapes == Escapes::kQuoted; });

@@ -273,7 +273,7 @@ class LayoutChooser {
     }
     const int64_t alike = std::ranges::count_if(rows, [&](const SampleRow& row) {
       return HasOnlyBlanksAfter(row, width) || HasOnlyBlanksAfter(rows[0], row.cells.size()) ||
-             IsRowCount(row.cells[0]);
+             ParseRowCount(row.cells[0]);
     });
     const bool is_wide = rows[0].filled > 1 ||
                          (width > 1 && index == 0 && (!reading.header || HasUnnamedIndex(rows)));
@@ -362,7 +362,7 @@ class LayoutChooser {
         });
     const std::string_view last = LastLine(TrimBlanks(sample_.text));
     reading.from_sqlcmd =
-        sample_.at_end && last.starts_with('(') && IsRowCount(last) && !reading.has_quotes;
+        sample_.at_end && last.starts_with('(') && ParseRowCount(last) && !reading.has_quotes;
     reading.parse.quoting &= !reading.from_sqlcmd;
     const bool raw = IsRaw() && (delimiter_ == 0 || delimiter_ == '\t');
     if (raw && !reading.header && columns_.size() == 1 && HasOnlyBlanksAfter(row, 1))

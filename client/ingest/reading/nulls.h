@@ -44,6 +44,7 @@ class NullRule {
   absl::Status Finish(const std::string& name, EarlierNulls& earlier) const;
   // Whether NULL is written \N, so that an empty field is a string.
   bool marks_nulls() const { return !(nulls_ & kEmpty) && (nulls_ & kMarker); }
+  bool spells_nulls() const { return nulls_ == kWord; }
   bool AgreesWith(const NullRule& other) const {
     return in_typed_ == other.in_typed_ && in_text_ == other.in_text_;
   }

@@ -53,6 +53,8 @@ class Layout(ReadingTest):
         self.check_stops([
             (STRINGS, "Doe, Jane;Paris\n", 'line 1: reads as ["Doe", " Jane;Paris"]',
              {"--delimiter ','": [["Doe", " Jane;Paris"]], "--delimiter ';'": [["Doe, Jane", "Paris"]]}, "--no-header"),
+            (TEXT, 'k\ts\n1\t""\n2\tNULL\nNULL\tx\n', "line 2", {"--escapes none": [[1, ""], [2, None], [None, "x"]],
+                                                                 "--escapes none --no-quoting": [[1, '""'], [2, None], [None, "x"]]}),
             (NEW, "tags\na|b\nc|d\n", "line 2", {"--delimiter ','": [["a|b"], ["c|d"]], "--delimiter '|'": [["c", "d"]]}),
             (NEW, "name\nDoe, Jane\nNg, Bob\n", "line 2", {"--delimiter ';'": [["Doe, Jane"], ["Ng, Bob"]]}),
             (NEW, "region,2023,2024\nnorth,5,7\n", "line 1",
@@ -200,6 +202,21 @@ class RowsThatAreNoData(ReadingTest):
                           (NEW, "a,b,sum\nx,a,12\nx,b,3\nx,,15\ny,c,7\ny,,7\n,,22\n", "the subtotals above it", {})])
         self.check_loads([(NEW, SALES.replace("north", "Total,1,6\nnorth"), [["Total", 1, 6], *SOLD])])
 
+    def test_subtotals_without_a_label_or_a_grand_total(self):
+        self.check_stops([(NEW, text, "remove the subtotals", {}) for text in [
+            "a,b,sum\nx,a,12\nx,b,3\nx,,15\ny,c,7\ny,,7\nz,d,4\nz,e,9\nz,,13\nw,f,1\n",
+            "a,b,sum\nEast,,25\n,ann,10\n,bob,15\nWest,,16\n,cy,7\n,di,9\n",
+            "labels;amount\nEast;25,75\nann;10,25\nbob;15,50\nWest;7,10\ncy;7,10\nNorth;31,07\ndi;30,00\ned;1,07\n"]])
+        journal = [["bank", "D", 119.25], ["sales", "C", 100.0], ["tax", "C", 19.25], ["bank", "D", 59.53], ["sales", "C", 50.03], ["tax", "C", 9.5]]
+        small = [[name, n] for name, n in zip("abcdefg", [1, 2, 3, 4, 1, 5, 2])]
+        self.check_loads([(NEW, header + "".join(",".join(map(str, row)) + "\n" for row in rows), rows)
+                          for header, rows in [("account,side,amount\n", journal), ("name,n\n", small)]])
+
+    def test_more_rows_than_the_client_has_counted(self):
+        text = "s\n-\none\nline\ntwo\n\n(2 rows affected)\n"
+        self.check_stops([("s string", text, "has 3 rows", {"--skip-footer 1": [["one"], ["line"], ["two"]]}, "--null", "NULL")])
+        self.check_loads([("s string", text.replace("(2", "(3"), [["one"], ["line"], ["two"]], "--null", "NULL")])
+
     def test_totals_leave_no_table_and_are_in_no_commit(self):
         path, table = self.file(SALES + ",11,67\n"), self.new_name()
         self.fails("totals", "ingest", table, path, "--create")
@@ -219,6 +236,12 @@ class RowsThatAreNoData(ReadingTest):
 
 
 class NewTypes(ReadingTest):
+    def test_json_keys_do_not_share_a_column(self):
+        self.check_stops([(NEW, '{"C++": 1}\n{"C#": 2}\n', "would both be the column `c`", {}), (NEW, '{"k": 1, "": 2}\n', "no letter", {})])
+        self.check_loads([(NEW, '{"Order ID": 1}\n{"order id": 2}\n', [[1], [2]]),
+                          ("order_id int", '{"Order ID": 1}\n{"order-id": 2}\n', [[1], [2]]),
+                          ("k int", '{"k": 1, "": 2}\n', [[1]], "--ignore-extra-columns")])
+
     def test_every_value_of_every_file_counts(self):
         early = "v,pad\n" + f"10115,{'x' * 2000}\n" * 9000  # more than the sample of a stream
         for late, expected in ("02134", "string"), ("5E2", "string"), ("1.5", "double"), ("9" * 19, "decimal(38,0)"):

@@ -1,0 +1,206 @@
+#include "client/ingest/reading/totals.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "client/ingest/column_names.h"
+#include "client/ingest/reading/nulls.h"
+#include "storage/base/text.h"
+
+namespace skep::ingest {
+namespace {
+
+constexpr int64_t kRowsPerSample = 61;
+constexpr double kRounding = 1e-3;  // how far the sum of rounded terms may be off
+constexpr double kExact = 1e-12;
+constexpr double kLongOdds = 1e5;
+constexpr double kOddsOfGap = 100;
+
+// A number or an amount of money, read with a decimal point and with a comma.
+std::optional<std::array<double, 2>> AmountOf(std::string_view text) {
+  static constexpr double kTenths[] = {1,     1e-1,  1e-2,  1e-3,  1e-4,  1e-5,  1e-6,
+                                       1e-7,  1e-8,  1e-9,  1e-10, 1e-11, 1e-12, 1e-13,
+                                       1e-14, 1e-15, 1e-16, 1e-17, 1e-18, 1e-19};
+  // Accountants write (15.50) or 15.50-.
+  const bool negative = !text.empty() && (text[0] == '-' || text[0] == '(' || text.back() == '-');
+  if (negative) text = text.substr(text.back() == '-' ? 0 : 1, text.size() - 1);
+  uint64_t digits = 0;
+  int count = 0, point = -1, comma = -1;
+  for (const char c : text.substr(0, 30)) {
+    if (c >= '0' && c <= '9') {
+      digits = digits * 10 + (c - '0');
+      ++count;
+    } else if (c == '.' || c == ',') {
+      (c == '.' ? point : comma) = count;
+    } else if (c > ' ' && c != '\'' && c != '$' && c != '%' && c != ')') {
+      return std::nullopt;
+    }
+  }
+  if (count == 0 || count >= std::ssize(kTenths)) return std::nullopt;
+  const double whole = negative ? -static_cast<double>(digits) : static_cast<double>(digits);
+  return std::array{whole * kTenths[point < 0 ? 0 : count - point],
+                    whole * kTenths[comma < 0 ? 0 : count - comma]};
+}
+
+bool IsLabelOfTotals(std::string_view field) {
+  static constexpr std::string_view kWords[] = {
+      "total",  "totals",        "subtotal", "sum",         "all",      "average",
+      "summe",  "zwischensumme", "gesamt",   "gesamtsumme", "ergebnis", "gesamtergebnis",
+      "totaal", "totale",        "totalt",   "totaux",      "somme",    "suma",
+      "summa",  "soma",          "razem",    "celkem",      "Итого",    "Всего",
+      "合计",   "合計",          "总计",     "総計"};
+  const std::string name = NormalizeColumnName(field);
+  return std::ranges::any_of(SplitText(name, '_'),
+                             [](auto word) { return std::ranges::count(kWords, word) > 0; });
+}
+
+// The odds against meeting this sum by chance: 125 for 12.50 and for 12,500.
+double OddsOf(double sum) {
+  int64_t digits = std::llround(std::min(std::abs(sum) * 100, 1e15));
+  while (digits > 0 && digits % 10 == 0) digits /= 10;
+  return static_cast<double>(std::max<int64_t>(digits, 1));
+}
+
+}  // namespace
+
+// A subtotal has other gaps than its rows, unless one field holds the labels of all levels, as in a
+// pivot table. The lines of a journal, which add up too, have neither.
+bool Totals::Groups::Add(double value, uint64_t gaps, bool has_one_label) {
+  if (value == 0) return false;
+  const bool gaps_changed = gaps != std::exchange(last_gaps_, gaps);
+  for (Group& group : open_) {
+    if (++group.size == 1) group.first = value;
+    if (group.size == 2) group.first_stands_out = gaps_changed;
+    group.sum += value;
+    const auto is_half = [&](double sum) {
+      return group.size > 2 && std::abs(2 * sum - group.sum) < std::abs(sum) * kExact;
+    };
+    if (!is_half(value) && !is_half(group.first)) continue;
+    const bool stands_out = is_half(value) ? gaps_changed : group.first_stands_out;
+    odds_ *= OddsOf(group.sum / 2) * (stands_out ? kOddsOfGap : has_one_label ? 1 : 0);
+    open_ = {};
+    return ++closed_ > 1 && odds_ >= kLongOdds;
+  }
+  if (open_[1].size == 2 && open_[1].first == value) open_[1] = {};
+  return false;
+}
+
+void Totals::Tally::Add(std::string_view field) {
+  if (last) above = {above[0] + (*last)[0], above[1] + (*last)[1]};
+  last = AmountOf(field);
+  if (!last) {
+    nulls += field.size() <= 4 && IsWordForNull(field);
+    return;
+  }
+  terms += (*last)[0] != 0;
+  has_negatives |= (*last)[0] < 0;
+}
+
+bool Totals::Tally::IsSum(double times, double tolerance) const {
+  const auto matches = [&](size_t mark) {
+    // No ordinary row of so many comes near their sum.
+    if (is_estimate) {
+      const double share = (*last)[mark] / above[mark];
+      return terms > 1000 && !has_negatives && share > 0.25 && share < 4;
+    }
+    return std::abs(times * (*last)[mark] - above[mark]) < std::abs(above[mark]) * tolerance;
+  };
+  return last && (matches(0) || matches(1));
+}
+
+bool Totals::Tally::IsSumOnTop() const {
+  const Tally all{.above = {above[0] + (*last)[0], above[1] + (*last)[1]}, .last = top};
+  return terms > 2 && all.IsSum(2, is_estimate ? 0.25 : kRounding);
+}
+
+void Totals::Absorb(const Totals& sample) {
+  for (size_t i = 0; i < tallies_.size(); ++i) {
+    Tally& tally = tallies_[i];
+    const Tally& later = sample.tallies_[i];
+    for (const size_t mark : {0, 1})
+      tally.above[mark] +=
+          kRowsPerSample * (later.above[mark] + later.last.value_or(Amount())[mark]);
+    tally.terms += kRowsPerSample * later.terms;
+    tally.is_estimate = true;
+    tally.nulls += later.nulls;
+    tally.has_negatives |= later.has_negatives;
+  }
+}
+
+bool Totals::EndsGroup(Fields fields) {
+  if (tallies_[0].is_estimate) return false;
+  uint64_t gaps = 0;
+  for (const std::string_view field : fields) gaps = gaps * 3 + IsBlankField(field);
+  const auto is_number = [](const Tally& tally) { return tally.last.has_value(); };
+  const bool has_one_label =
+      !is_number(tallies_[0]) && std::all_of(tallies_.begin() + 1, tallies_.end(), is_number);
+  return std::ranges::any_of(tallies_, [&](Tally& tally) {
+    return tally.last && (tally.groups[0].Add((*tally.last)[0], gaps, has_one_label) ||
+                          tally.groups[1].Add((*tally.last)[1], gaps, has_one_label));
+  });
+}
+
+// Totals are sums to the right of a label. A last row is also taken for them if it has sums to the
+// right of unusual gaps, both a label and such a gap, or sums that are too long for chance.
+RowVerdict Totals::JudgeSums(Fields fields) const {
+  std::string_view label;  // these three describe the fields to the left
+  bool gap = false;
+  int64_t nulls = 0;
+  int64_t labelled_numbers = 0, labelled_sums = 0, exact_terms = 0, most_terms = 0;
+  bool doubt = false;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    const Tally& tally = tallies_[i];
+    most_terms = std::max(most_terms, tally.terms);
+    if (!tally.last) {
+      const bool is_null = IsWordForNull(fields[i]);
+      nulls += is_null;
+      gap |= is_null && tally.nulls == 1;
+      if (label.empty() && IsLabelOfTotals(fields[i])) label = fields[i];
+      continue;
+    }
+    const bool is_sum = tally.IsSum(1, kRounding);
+    if (!label.empty()) {
+      if (is_sum && tally.terms > 2) return RowVerdict::kTotals;
+      ++labelled_numbers;
+      labelled_sums += is_sum;
+      doubt |= tally.is_estimate;
+    }
+    doubt |= is_sum && gap && tally.terms > 2;
+    // Each level of subtotals counts the rows once more.
+    for (const int64_t levels : {2, 3})
+      if ((!label.empty() || nulls >= levels) && !tally.is_estimate && tally.terms > 2 * levels &&
+          tally.IsSum(static_cast<double>(levels), kRounding))
+        return RowVerdict::kGrandTotals;
+    if (tally.IsSumOnTop()) return RowVerdict::kTotalsOnTop;
+    if (tally.terms > 3 && !tally.has_negatives && tally.IsSum(1, kExact))
+      exact_terms += tally.terms - 1;
+  }
+  // The totals of a single row. A label such as "East Total" names its group.
+  if (labelled_sums > 0 && labelled_sums == labelled_numbers)
+    return label.find(' ') == std::string_view::npos ? RowVerdict::kTotalsIfLast
+                                                     : RowVerdict::kTotals;
+  doubt |= (!label.empty() && gap && most_terms > 2) || exact_terms >= 6;
+  return doubt ? RowVerdict::kTotalsIfLast : RowVerdict::kData;
+}
+
+RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
+  if (++rows_ % kRowsPerSample != 0 && is_sample_ && !(tallies_.size() == 1 && fields[0].empty()))
+    return RowVerdict::kData;
+  fields = fields.first(std::min(fields.size(), tallies_.size()));
+  bool has_sum = false;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    tallies_[i].Add(fields[i]);
+    has_sum |= tallies_[i].IsSum(1, kRounding);
+  }
+  if (is_sample_) return RowVerdict::kData;
+  if (rows_ == 1) {
+    const size_t label = std::ranges::find_if(fields, IsLabelOfTotals) - fields.begin();
+    for (size_t i = label; i < fields.size(); ++i) tallies_[i].top = tallies_[i].last;
+  }
+  if (EndsGroup(fields)) return RowVerdict::kSubtotals;
+  const RowVerdict verdict = has_sum || may_be_last ? JudgeSums(fields) : RowVerdict::kData;
+  return verdict == RowVerdict::kTotals || may_be_last ? verdict : RowVerdict::kData;
+}
+
+}  // namespace skep::ingest

@@ -1,0 +1,91 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "client/ingest/csv/csv_block.h"
+
+namespace skep::ingest {
+
+// From kTotalsIfLast on, they hold only if no row follows.
+enum class RowVerdict {
+  kData,
+  kSkipped,
+  kBlank,
+  kHeader,
+  kRule,
+  kTotals,
+  kSubtotals,
+  kTotalsIfLast,
+  kGrandTotals,
+  kTotalsOnTop
+};
+
+// Finds the rows that hold sums of other rows. Thread-compatible.
+class Totals {
+ public:
+  explicit Totals(size_t fields) : tallies_(fields) {}
+
+  // For a later part of the text. Adding up all rows would slow a load by a third, so it takes a
+  // sample and finds nothing. After Absorb, the sums are estimates.
+  void Sample() { is_sample_ = true; }
+  void Absorb(const Totals& sample);
+
+  // Is given each row in turn.
+  RowVerdict Judge(Fields fields, bool may_be_last);
+  bool has_nulls(size_t field) const { return tallies_[field].nulls > 0; }
+
+ private:
+  using Amount = std::array<double, 2>;  // with a decimal point and with a comma
+
+  // Splits the numbers of a field, from the first on, into groups that begin or end with their sum.
+  class Groups {
+   public:
+    // `gaps` stands for the row's blank fields. Returns whether the groups are too many for chance.
+    bool Add(double value, uint64_t gaps, bool has_one_label);
+
+   private:
+    struct Group {
+      double first = 0;
+      double sum = 0;
+      int64_t size = 0;
+      bool first_stands_out = false;
+    };
+
+    // Two equal numbers may be a group or begin one, so the second candidate leaves them out.
+    std::array<Group, 2> open_;
+    uint64_t last_gaps_ = 0;
+    int closed_ = 0;
+    double odds_ = 1;  // against chance
+  };
+
+  // A field in the rows so far.
+  struct Tally {
+    Amount above = {};           // the sum, without the last row
+    std::optional<Amount> last;  // unless it is no number
+    std::optional<Amount> top;   // in a first row that has a label
+    int64_t terms = 0;           // other than zero, with the last row
+    int64_t nulls = 0;
+    bool has_negatives = false;
+    bool is_estimate = false;
+    std::array<Groups, 2> groups = {};
+
+    void Add(std::string_view field);
+    // Whether the rows above add up to `times` the last.
+    bool IsSum(double times, double tolerance) const;
+    // Whether the rows below add up to `top`.
+    bool IsSumOnTop() const;
+  };
+
+  bool EndsGroup(Fields fields);
+  RowVerdict JudgeSums(Fields fields) const;
+
+  std::vector<Tally> tallies_;
+  int64_t rows_ = 0;
+  bool is_sample_ = false;
+};
+
+}  // namespace skep::ingest
