@@ -97,6 +97,22 @@ absl::Status CheckPartitionText(const Column& column, const std::string& text, i
                    {{"field", "rows"}, {"column", column.name}, {"row", std::to_string(row)}});
 }
 
+// Appends bytes that differ for different values, also if several are appended.
+void AppendIdentity(const arrow::Array& array,
+                    int64_t row,
+                    const HiveType& type,
+                    std::string* out) {
+  if (array.IsNull(row)) return out->push_back('n');
+  if (array.type_id() == arrow::Type::STRING) {
+    out->append(static_cast<const arrow::StringArray&>(array).GetView(row));
+  } else if (format::IsPrimitive(type)) {
+    format::AppendValueText(array, row, type, out);
+  }
+  const auto end = static_cast<uint32_t>(out->size());
+  for (const int shift : {0, 8, 16, 24}) out->push_back(static_cast<char>(end >> shift));
+  out->push_back('v');
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<PartitionValue>> PartitionValuesOf(const std::string& name,
@@ -172,18 +188,19 @@ absl::StatusOr<std::map<std::string, std::vector<int64_t>>> RowsByPartition(
       return MakeError(ErrorReason::kInvalidRequest, "the rows lack the column `" + key.name + "`");
   }
   std::map<std::string, std::vector<int64_t>> routes;
-  std::vector<std::optional<std::string>> texts(keys.size());
-  absl::flat_hash_map<decltype(texts), std::vector<int64_t>*> known;  // a name is slow to make
+  absl::flat_hash_map<std::string, std::vector<int64_t>*> known;  // a name is slow to make
+  std::string identity;
   for (int64_t row = 0; row < rows.num_rows(); ++row) {
-    for (size_t i = 0; i < keys.size(); ++i) {
-      SKEP_ASSIGN_OR_RETURN(texts[i], PartitionText(*values[i], row, keys[i].type));
-    }
-    std::vector<int64_t>*& route = known[texts];
+    identity.clear();
+    for (size_t i = 0; i < keys.size(); ++i)
+      AppendIdentity(*values[i], row, keys[i].type, &identity);
+    std::vector<int64_t>*& route = known[identity];
     if (route == nullptr) {
       PartitionSpec spec;
       for (size_t i = 0; i < keys.size(); ++i) {
-        if (texts[i]) SKEP_RETURN_IF_ERROR(CheckPartitionText(keys[i], *texts[i], row));
-        spec.values.emplace_back(keys[i].name, texts[i]);
+        SKEP_ASSIGN_OR_RETURN(const auto text, PartitionText(*values[i], row, keys[i].type));
+        if (text) SKEP_RETURN_IF_ERROR(CheckPartitionText(keys[i], *text, row));
+        spec.values.emplace_back(keys[i].name, text);
       }
       route = &routes[FormatPartition(spec)];
     }

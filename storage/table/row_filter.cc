@@ -24,7 +24,9 @@ std::vector<Run> RunsOfIndices(const std::vector<Index>& indices) {
 // several allocations per run, so it is left to the rarer types.
 class RunGatherer {
  public:
-  RunGatherer(const std::vector<Run>& runs, int64_t length) : runs_(runs), length_(length) {}
+  RunGatherer(const std::vector<Run>& runs, int64_t length) : runs_(runs), length_(length) {
+    if (length < 4 * std::ssize(runs)) scattered_ = SelectionOf(runs);
+  }
 
   arrow::Result<std::shared_ptr<arrow::ArrayData>> Gather(const arrow::ArrayData& data) const {
     const arrow::Type::type id = data.type->storage_id();
@@ -66,11 +68,23 @@ class RunGatherer {
     return buffer;
   }
 
+  template <size_t Width>
+  void CopyEach(const uint8_t* from, uint8_t* to) const {
+    for (const size_t row : scattered_) to = std::copy_n(from + row * Width, Width, to);
+  }
+
   arrow::Result<std::unique_ptr<arrow::Buffer>> GatherFixedWidth(
       const arrow::ArrayData& data) const {
     const int64_t width = data.type->byte_width();
     ARROW_ASSIGN_OR_RAISE(auto buffer, arrow::AllocateBuffer(length_ * width));
     uint8_t* to = buffer->mutable_data();
+    if (!scattered_.empty() && (width == 2 || width == 4 || width == 8)) {
+      const auto copy = width == 2   ? &RunGatherer::CopyEach<2>
+                        : width == 4 ? &RunGatherer::CopyEach<4>
+                                     : &RunGatherer::CopyEach<8>;
+      (this->*copy)(data.buffers[1]->data() + data.offset * width, to);
+      return buffer;
+    }
     for (const Run& run : runs_) {
       to = std::copy_n(
           data.buffers[1]->data() + (data.offset + run.first) * width, run.length * width, to);
@@ -101,6 +115,7 @@ class RunGatherer {
 
   const std::vector<Run>& runs_;
   const int64_t length_;
+  format::RowSelection scattered_;  // the rows, if the runs are too short to pay for a call each
 };
 
 }  // namespace

@@ -5,6 +5,7 @@ import time
 from typing import TYPE_CHECKING, Literal, TypeAlias, get_args
 
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from skep import _hive_types
 from skep._errors import AlreadyExistsError, ConflictError, NotFoundError, choose, invalid
@@ -76,8 +77,17 @@ def _begin(
         time.sleep(0.05)
 
 
+def _suspects(values: pa.Array) -> list[object]:
+    """The distinct values, or none if their lengths show that they are no names of the null partition."""
+    if pa.types.is_string(values.type) or pa.types.is_large_string(values.type):
+        least, most = (length.as_py() for length in pc.min_max(pc.binary_length(values)).values())
+        if least is None or not any(least <= len(name) <= most for name in _NULL_PARTITION):
+            return []
+    return list(values.unique().to_pylist())
+
+
 def _check_partitions(batch: pa.RecordBatch, keys: list[str]) -> pa.RecordBatch:
     for name, values in zip(batch.schema.names, batch.columns):
-        if name.lower() in keys and (lost := _NULL_PARTITION.intersection(values.unique().to_pylist())):
+        if name.lower() in keys and (lost := _NULL_PARTITION.intersection(_suspects(values))):
             raise invalid(f"the partition column {name} would store {lost.pop()!r} as null; replace that value", column=name)
     return batch
