@@ -48,7 +48,11 @@ def open_data(data: Data, *, keep_labels: bool = False) -> pa.RecordBatchReader:
         if dtype.is_object():  # Polars would export the objects' addresses
             raise invalid(f"column {name} holds Python objects; convert them with map_elements", column=name)
     if hasattr(data, "__arrow_c_stream__"):
-        return pa.RecordBatchReader.from_stream(data)
+        try:
+            return pa.RecordBatchReader.from_stream(data)
+        except pa.ArrowInvalid as error:
+            advice = "use its to_frame()" if hasattr(data, "to_frame") else "give a table whose columns have Arrow's types"
+            raise invalid(f"cannot read this {type(data).__name__} as rows ({error}); {advice}") from error
     if hasattr(data, "__arrow_c_array__"):
         return pa.Table.from_batches([pa.record_batch(data)]).to_reader()
     raise TypeError(f"expected a DataFrame or Arrow data, such as pyarrow.table(...), not {type(data).__name__}")

@@ -235,6 +235,12 @@ class ValueTest(FrameTest):
         unused = pd.DataFrame({"k": [1], "p": pd.Categorical([" "], categories=["", " "])})
         self.assertEqual(self.rows(self.made(unused, partition_by="p")), [(1, " ")])
 
+    def test_what_is_no_table_is_refused_with_advice(self):
+        for series in pd.Series([1], name="k"), pl.Series("k", [1]):
+            self.assert_refused("to_frame", self.new_name(), series)
+            self.assertEqual(self.rows(self.made(series.to_frame())), [(1,)])
+        self.assert_refused("Arrow's types", self.new_name(), pl.DataFrame({"k": pl.Series([1], dtype=pl.Int128)}))
+
     def test_a_sum_from_duckdb_fits_a_bigint(self):
         table = self.table({"k": "bigint"})
         self.session.write(table, duckdb.sql(f"SELECT sum(x) AS k FROM (VALUES ({2**62}), (1)) t(x)"), mode="append")
