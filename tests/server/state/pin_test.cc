@@ -1,9 +1,12 @@
 // Pins and cleaning: races.
 
+#include <random>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "server/state/compaction/pins.h"
+#include "server/state/history/history.h"
 #include "tests/server/state/server.h"
 #include "tests/support/testing/status_matchers.h"
 
@@ -176,6 +179,50 @@ TEST(Cleaning, ExplainsWithoutChangingAnything) {
   EXPECT_EQ(t.server.stored().tables.at(a.table).cleaned_seq, CommitSeq());
 }
 
+TEST(Pins, KeepHistoryForTheOldestOfThem) {
+  for (int seed = 0; seed < 12; ++seed) {
+    std::mt19937 dice(seed);
+    Options options;
+    options.trash_retention = [] { return std::chrono::hours(1); };
+    Server server(options);
+    const TableId table = server.MakeTable("a");
+    server.MakeTable("b");
+    for (int i = 0; seed == 0 && i < 210; ++i)
+      ASSERT_THAT(server.List(server.Open(), T("b")), IsOk());
+    const auto needed_after = [&] {
+      return server.Do([&](State& s, Now now, Unit& u) {
+        return s.history().ExpireHistory(table, now, u).needed_after;
+      });
+    };
+    const auto retention = server.now().wall - needed_after();
+    std::vector<TxnId> txns = {server.Open()};
+    for (int step = 0; step < 100; ++step) {
+      server.Pass(seconds(dice() % 20));
+      const TxnId txn = txns[txns.size() - 1 - dice() % std::min<size_t>(txns.size(), 4)];
+      const auto choice = dice() % 20;
+      if (choice < 5) {
+        txns.push_back(server.Open());
+      } else if (choice < 13) {
+        const std::string name = choice % 2 == 0 ? "a" : "b";
+        if (server.Lock(txn, {OnTable(name, LockKind::kExclWrite)}).ok())
+          server.Refresh(txn).IgnoreError();
+      } else if (choice < 17) {
+        server.Commit(txn).IgnoreError();
+      } else if (choice == 17) {
+        server.Reap();
+      } else if (choice == 18) {
+        server.ShiftClock(-seconds(60));
+      } else if (seed % 2 == 1) {
+        server.Restart();
+      }
+      Timestamp oldest = server.now().wall;
+      for (const Pin& pin : server.state().compactions().PinsOf(table, server.now()))
+        oldest = std::min(oldest, pin.open_time);
+      ASSERT_EQ(needed_after(), oldest - retention) << "seed " << seed << ", step " << step;
+    }
+  }
+}
+
 TEST(PinsAfterALoad, HoldEveryTableUntilAllAreNamed) {
   TwoTables t;
   const TxnId reader = t.server.Open();
@@ -309,9 +356,8 @@ TEST(DroppedTables, AreNotTheirNamesakes) {  // R-12: ids, not names
     EXPECT_EQ(server.List(txn, T("a"))->table_id, TableId(1));
   }
   const TxnId later = server.Open();
-  const auto ids = server.Do([&](State& s, Now now, Unit& u) {
-    return s.Allocate({T("a"), {later}}, now, u);
-  });
+  const auto ids =
+      server.Do([&](State& s, Now now, Unit& u) { return s.Allocate({T("a"), {later}}, now, u); });
   ASSERT_THAT(ids, IsOk());
   EXPECT_EQ(ids->table, TableId(2));
   EXPECT_EQ(ids->ids.front().second, WriteId(1)) << "a sequence of its own";
