@@ -189,7 +189,8 @@ absl::Status PartitionWriter::MoveAdopted(WriteSummary* summary) {
       summary->bytes += size;
       ++summary->files;
     }
-    if (!own) SKEP_RETURN_IF_ERROR(acid ? Seal(directory) : fs_.SyncDirectory(directory));
+    if (!own && acid) unsealed_.push_back(directory);
+    if (!own && !acid) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(directory));
   }
   return absl::OkStatus();
 }
@@ -266,9 +267,15 @@ absl::Status PartitionWriter::Close(WriteSummary* summary) {
   // their files (H-8).
   const bool plain = loaded_files_ > 0 || (plain_format_ != nullptr && has_inserts_);
   if (!data_dir_.empty() && !sealed_) {
-    SKEP_RETURN_IF_ERROR(plain ? fs_.SyncDirectory(data_dir_) : Seal(data_dir_));
+    if (plain) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(data_dir_));
+    if (!plain) unsealed_.push_back(data_dir_);
   }
   return WriteDeletes(summary);
+}
+
+absl::Status PartitionWriter::SealDirectories() {
+  for (const std::string& directory : unsealed_) SKEP_RETURN_IF_ERROR(Seal(directory));
+  return absl::OkStatus();
 }
 
 absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
@@ -286,7 +293,8 @@ absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
   for (const auto& [bucket, keys] : victims_) {
     SKEP_RETURN_IF_ERROR(WriteDeletesOfBucket(directory, bucket, keys, summary));
   }
-  return Seal(directory);
+  unsealed_.push_back(directory);
+  return absl::OkStatus();
 }
 
 absl::Status PartitionWriter::WriteDeletesOfBucket(const std::string& directory,

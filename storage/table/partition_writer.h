@@ -58,10 +58,11 @@ class PartitionWriter {
   // Has Close move the file in. Not together with Insert or Load.
   void Adopt(StagedFile file);
   absl::Status Delete(const RowIds& victims);
-  // Data files, their directories and version files are durable; the partition's own directory is
-  // not synced. Adds what was written to `summary`. After CloseBuckets it no longer uses the
-  // statement's memory budget, so several writers may close at once.
+  // Completes the data files, and adds what was written to `summary`. After CloseBuckets it no
+  // longer uses the statement's memory budget, so several writers may close at once.
   absl::Status Close(WriteSummary* summary);
+  // After Close: syncs their directories, but not the partition's own, and writes version files.
+  absl::Status SealDirectories();
   void MarkDropped() { dropped_ = true; }
 
   // For a batch: makes the rows so far durable and readable.
@@ -101,6 +102,7 @@ class PartitionWriter {
   format::DataFormat* const plain_format_;
   const std::string directory_;
   std::vector<std::string> made_;        // directories to remove unless they are kept
+  std::vector<std::string> unsealed_;    // directories that lack only their version file
   std::string data_dir_;                 // the delta or base
   std::map<int32_t, DataFile> inserts_;  // the open files, by bucket
   bool has_inserts_ = false;

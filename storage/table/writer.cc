@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "storage/acid/names.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/task_runner.h"
 #include "storage/base/text.h"
@@ -19,7 +20,6 @@
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/values/partition_value.h"
-#include "storage/base/parallel.h"
 #include "storage/table/partition_values.h"
 #include "storage/table/partition_writer.h"
 #include "storage/table/plain_files.h"
@@ -178,6 +178,19 @@ absl::Status StatementWriter::Declare() {
   return wanted && !partitions.empty() ? target_.declare_partitions(partitions) : absl::OkStatus();
 }
 
+fs::SyncGroup::Scope StatementWriter::PostponeSyncs() {
+  // Readers of a batch rely on the order of its syncs.
+  return {target_.batch ? nullptr : syncs_.IfWorthIt(writers_.size()), target_.location};
+}
+
+absl::Status StatementWriter::ForEachInParallel(size_t count,
+                                                const std::function<absl::Status(size_t)>& work) {
+  return ParallelFor(kManySyncs, count, [&](size_t i) {
+    const auto scope = PostponeSyncs();
+    return work(i);
+  });
+}
+
 absl::Status StatementWriter::CheckGivenPartition(const std::string& partition) const {
   if (target_.schema.partition_columns.empty() && partition.empty()) return absl::OkStatus();
   absl::StatusOr<std::vector<PartitionValue>> values =
@@ -237,7 +250,9 @@ absl::Status StatementWriter::WriteRows(const std::shared_ptr<arrow::RecordBatch
   SKEP_ASSIGN_OR_RETURN(const std::vector<int32_t> buckets, BucketsOf(*rows));
   std::vector<int64_t> deferred;
   std::vector<int64_t> deferred_files;
-  for (const auto& [file, indices] : RowsByFile(routes, buckets)) {
+  const auto by_file = RowsByFile(routes, buckets);
+  const auto scope = PostponeSyncs();
+  for (const auto& [file, indices] : by_file) {
     PartitionWriter& writer = *writers_[file / kFilesPerPartition];
     const auto bucket = static_cast<int32_t>(file % kFilesPerPartition);
     if (!writer.IsOpen(bucket) && (sort_keys_ || open_files_ >= target_.max_open_files)) {
@@ -289,7 +304,7 @@ absl::Status StatementWriter::WriteDeferred(WriteSummary* summary) {
     if (parent.size() > target_.location.size())
       SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(parent));
   }
-  SKEP_RETURN_IF_ERROR(ParallelFor(kManySyncs, 
+  SKEP_RETURN_IF_ERROR(ForEachInParallel(
       waiting.size(), [&](size_t i) { return writers_[waiting[i]]->DataDirectory().status(); }));
   PartitionWriter* writer = nullptr;
   int32_t bucket = 0;
@@ -403,7 +418,7 @@ void StatementWriter::SetWriteId(WriteId write_id) {
   touched_.clear();
 }
 
-absl::Status StatementWriter::SyncParents() const {
+absl::Status StatementWriter::SyncParents() {
   // Deepest first: a directory's name is in its parent.
   std::map<size_t, std::set<std::string>, std::greater<>> by_depth;
   for (const auto& writer : writers_) {
@@ -416,7 +431,7 @@ absl::Status StatementWriter::SyncParents() const {
   for (const auto& [depth, level] : by_depth) {
     const std::vector<std::string> paths(level.rbegin(), level.rend());
     SKEP_RETURN_IF_ERROR(
-        ParallelFor(kManySyncs, paths.size(), [&](size_t i) { return fs_.SyncDirectory(paths[i]); }));
+        ForEachInParallel(paths.size(), [&](size_t i) { return fs_.SyncDirectory(paths[i]); }));
   }
   return absl::OkStatus();
 }
@@ -445,11 +460,15 @@ absl::StatusOr<WriteSummary> StatementWriter::Flush() {
 
 absl::StatusOr<WriteSummary> StatementWriter::Close() {
   WriteSummary summary{.inserted = loaded_rows_};
+  const auto scope = PostponeSyncs();
   SKEP_RETURN_IF_ERROR(WriteDeferred(&summary));
   for (const auto& writer : writers_) SKEP_RETURN_IF_ERROR(writer->CloseBuckets(&summary));
   std::vector<WriteSummary> parts(writers_.size());
   SKEP_RETURN_IF_ERROR(
-      ParallelFor(kManySyncs, writers_.size(), [&](size_t i) { return writers_[i]->Close(&parts[i]); }));
+      ForEachInParallel(writers_.size(), [&](size_t i) { return writers_[i]->Close(&parts[i]); }));
+  SKEP_RETURN_IF_ERROR(syncs_.Sync());
+  SKEP_RETURN_IF_ERROR(
+      ForEachInParallel(writers_.size(), [&](size_t i) { return writers_[i]->SealDirectories(); }));
   for (const auto& [partition, index] : writer_index_) {
     summary.deleted += parts[index].deleted;
     summary.files += parts[index].files;
@@ -457,6 +476,7 @@ absl::StatusOr<WriteSummary> StatementWriter::Close() {
     TakeWritten(partition, &summary);
   }
   SKEP_RETURN_IF_ERROR(SyncParents());
+  SKEP_RETURN_IF_ERROR(syncs_.Sync());
   for (const auto& writer : writers_) writer->Keep();
   writers_.clear();
   return summary;

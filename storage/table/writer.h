@@ -16,9 +16,11 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "storage/base/warnings.h"
 #include "storage/format/data_format.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/fs/file_system.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/model/file_record.h"
 #include "storage/model/ids.h"
 #include "storage/model/names.h"
@@ -27,7 +29,6 @@
 #include "storage/table/record/checksumming_file_system.h"
 #include "storage/table/rows/row_sorter.h"
 #include "storage/table/staged_files.h"
-#include "storage/base/warnings.h"
 
 namespace arrow {
 class RecordBatch;
@@ -168,7 +169,10 @@ class StatementWriter {
   absl::Status Declare();
   std::string DirectoryOf(const std::string& partition) const;
   absl::Status CheckGivenPartition(const std::string& partition) const;
-  absl::Status SyncParents() const;
+  // With many partitions, leaves this thread's syncs to `syncs_`.
+  fs::SyncGroup::Scope PostponeSyncs();
+  absl::Status ForEachInParallel(size_t count, const std::function<absl::Status(size_t)>& work);
+  absl::Status SyncParents();
   absl::StatusOr<Routes> Route(const arrow::RecordBatch& rows) const;
   // Touches the partitions. `buckets` has one for each row, or none if the table has no buckets.
   std::map<int64_t, std::vector<int64_t>> RowsByFile(const Routes& routes,
@@ -184,6 +188,7 @@ class StatementWriter {
   void TakeWritten(const std::string& partition, WriteSummary* summary);
 
   mutable ChecksummingFileSystem fs_;
+  fs::SyncGroup syncs_;
   WriteTarget target_;
   // Of all partitions that the statement writes to; outlives their writers.
   orc::MemoryBudget budget_;

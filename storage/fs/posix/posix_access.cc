@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -72,12 +73,18 @@ int InheritOwnership(const UniqueFd& fd, const struct stat& entry, const struct 
 
 // The umask is shared by the whole process, so it is cleared in a thread that has detached its own
 // copy. Where that is not possible the umask applies. Returns 0 or an errno.
-int MakeDirectoryIgnoringUmask(const PathAt& path, mode_t mode) {
+int MakeDirectoryIgnoringUmask(const PathAt& path, mode_t mode, bool may_chmod) {
+  static std::atomic<mode_t> last_umask = ACCESSPERMS;
   int error = 0;
   const auto make = [&] { error = ::mkdirat(path.fd(), path.name(), mode) == 0 ? 0 : errno; };
+  // The thread costs more than the directory. A chmod mends the mode if the umask has changed.
+  if (may_chmod && (mode & last_umask) == 0) {
+    make();
+    return error;
+  }
   try {
     std::thread([&] {
-      if (::unshare(CLONE_FS) == 0) ::umask(0);
+      if (::unshare(CLONE_FS) == 0) last_umask = ::umask(0);
       make();
     }).join();
   } catch (const std::system_error&) {  // out of threads
@@ -96,7 +103,7 @@ int MakeDirectoryLikeParent(const PathAt& path) {
   // is not in the group or runs under systemd's RestrictSUIDSGID, which also forbids naming it
   // here.
   const mode_t mode = HasDefaultAcl(dir) ? 0777 : InheritedMode(parent.st_mode, true) & ~S_ISGID;
-  const int error = MakeDirectoryIgnoringUmask(path, mode);
+  const int error = MakeDirectoryIgnoringUmask(path, mode, (parent.st_mode & S_ISGID) == 0);
   if (error == 0) InheritParentAccess(path);
   return error;
 }

@@ -14,6 +14,7 @@
 #include "storage/fs/posix/posix_error.h"
 #include "storage/fs/posix/posix_regular_file.h"
 #include "storage/fs/posix/posix_retry.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/fs/unique_fd.h"
 #include "storage/model/errors.h"
 
@@ -100,7 +101,7 @@ class PosixWritableFile final : public WritableFile {
   absl::Status Sync() override {
     if (!failure_.ok()) return failure_;
     SKEP_RETURN_IF_ERROR(Flush());
-    if (RetryOnEintr([&] { return ::fsync(fd_.get()); }) != 0) return Fail("sync");
+    if (SyncOrPostpone(fd_.get(), path_) != 0) return Fail("sync");
     return absl::OkStatus();
   }
 
@@ -157,10 +158,10 @@ class PosixWritableFile final : public WritableFile {
 
   // The name may lead to another file by now (a sweep, then another writer): only the own one goes.
   void RemoveOwnFile() {
-    struct stat named {};
+    struct stat named{};
     if (::fstatat(entry_.fd(), entry_.name(), &named, AT_SYMLINK_NOFOLLOW) != 0) return;
     if (fd_.is_open()) {
-      struct stat own {};
+      struct stat own{};
       if (::fstat(fd_.get(), &own) != 0) return;
       if (own.st_ino != named.st_ino || own.st_dev != named.st_dev) return;
     }

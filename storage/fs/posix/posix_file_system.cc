@@ -19,6 +19,7 @@
 #include "storage/fs/posix/posix_rename.h"
 #include "storage/fs/posix/posix_retry.h"
 #include "storage/fs/posix/posix_tree.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/fs/unique_fd.h"
 #include "storage/model/errors.h"
 
@@ -41,7 +42,7 @@ absl::StatusOr<struct stat> StatPath(Confinement* confinement,
                                      const std::string& path,
                                      std::string_view doing,
                                      Access access) {
-  struct stat info {};
+  struct stat info{};
   UniqueFd fd;
   if (confinement != nullptr) {
     SKEP_ASSIGN_OR_RETURN(fd, confinement->Open(path, O_PATH, doing, access));
@@ -160,7 +161,7 @@ absl::Status PosixFileSystem::SyncDirectory(const std::string& dir) {
   SKEP_ASSIGN_OR_RETURN(
       const UniqueFd fd,
       OpenPath(confinement_, dir, O_RDONLY | O_DIRECTORY, "sync directory", Access::kWrite));
-  if (RetryOnEintr([&] { return ::fsync(fd.get()); }) == 0) return absl::OkStatus();
+  if (SyncOrPostpone(fd.get(), dir) == 0) return absl::OkStatus();
   // Some network and FUSE filesystems have nothing to sync in a directory: their server does it.
   if (errno == EINVAL || errno == EOPNOTSUPP) return absl::OkStatus();
   return PosixError(errno, "sync directory", dir, Access::kWrite);

@@ -1,0 +1,78 @@
+#include "storage/fs/posix/sync_group.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <cstdint>
+#include <utility>
+
+#include <linux/magic.h>
+
+#include "storage/fs/posix/posix_error.h"
+#include "storage/fs/posix/posix_retry.h"
+#include "storage/model/place.h"
+
+namespace skep::fs {
+namespace {
+
+thread_local const SyncGroup::Scope* innermost_scope = nullptr;
+
+bool CanSyncFilesystem(const UniqueFd& fd) {
+  struct statfs info{};
+  utsname system{};
+  if (::fstatfs(fd.get(), &info) != 0 || ::uname(&system) != 0) return false;
+  const auto type = static_cast<uint32_t>(info.f_type);
+  return (type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC) &&
+         ::strverscmp(system.release, "5.8") >= 0;
+}
+
+}  // namespace
+
+SyncGroup::Scope::Scope(SyncGroup* group, std::string dir)
+    : outer_(std::exchange(innermost_scope, this)), dir_(std::move(dir)) {
+  if (group != nullptr && dir_.starts_with('/')) device_ = group->Join(dir_);
+}
+
+SyncGroup::Scope::~Scope() { innermost_scope = outer_; }
+
+bool SyncGroup::Scope::Postpones(int fd, const std::string& path) {
+  const Scope* const scope = innermost_scope;
+  struct stat info{};
+  return scope != nullptr && scope->device_ != 0 && HasPathPrefix(path, scope->dir_) &&
+         ::fstat(fd, &info) == 0 && info.st_dev == scope->device_;
+}
+
+dev_t SyncGroup::Join(const std::string& dir) {
+  // syncfs(2) reports the errors since its descriptor was opened, so that precedes the writes.
+  UniqueFd fd(
+      RetryOnEintr([&] { return ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
+  struct stat info{};
+  if (!fd.is_open() || ::fstat(fd.get(), &info) != 0) return 0;
+  const std::lock_guard lock(mutex_);
+  const auto [mount, is_new] = mounts_.try_emplace(info.st_dev);
+  if (is_new && CanSyncFilesystem(fd)) mount->second = {std::move(fd), dir};
+  return mount->second.fd.is_open() ? info.st_dev : 0;
+}
+
+absl::Status SyncGroup::Sync() {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [device, mount] : mounts_) {
+    const int fd = mount.fd.get();
+    // Without a journal, ext4 writes metadata after it has flushed the disk's cache. The fsync
+    // flushes that again.
+    if (mount.fd.is_open() && (::syncfs(fd) != 0 || RetryOnEintr([&] { return ::fsync(fd); }) != 0))
+      return PosixError(errno, "sync the filesystem of", mount.path, Access::kWrite);
+  }
+  return absl::OkStatus();
+}
+
+int SyncOrPostpone(int fd, const std::string& path) {
+  return SyncGroup::Scope::Postpones(fd, path) ? 0 : RetryOnEintr([&] { return ::fsync(fd); });
+}
+
+}  // namespace skep::fs
