@@ -1,5 +1,6 @@
 #include "server/duties/cleaner.h"
 
+#include <algorithm>
 #include <vector>
 
 #include <fmt/format.h>
@@ -7,6 +8,7 @@
 #include "server/duties/checks/content_audit.h"
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/checks/foreign_directories.h"
+#include "server/duties/groups.h"
 #include "server/duties/table_facts.h"
 #include "storage/base/backoff.h"
 #include "storage/base/log.h"
@@ -69,28 +71,64 @@ void Cleaner::Pass() {
       });
 }
 
-void Cleaner::NextEntry() {
-  if (todo_.empty() || stopping()) return Finish(absl::OkStatus());
-  const CompactionId id = todo_.front();
-  todo_.pop_front();
-  Ask<Task>(
-      [id](state::State& state, state::Now now, state::Unit& unit) -> absl::StatusOr<Task> {
-        Task task;
-        SKEP_ASSIGN_OR_RETURN(task.clean, state.compactions().BeginClean(id, now, unit));
-        const TableId table = task.clean.table.id;
-        SKEP_ASSIGN_OR_RETURN(task.now, state.catalog().View(table));
-        const std::string& partition = task.clean.row.partition;
-        SKEP_ASSIGN_OR_RETURN(task.record, state.files().RecordOf(table, partition));
-        task.dropped =
-            !partition.empty() && !state.catalog().HasPartition(task.now.table.name, partition);
-        return task;
+absl::StatusOr<Cleaner::Task> Cleaner::BeginTask(state::State& state,
+                                                 CompactionId id,
+                                                 state::Now now,
+                                                 state::Unit& unit) {
+  Task task;
+  SKEP_ASSIGN_OR_RETURN(task.clean, state.compactions().BeginClean(id, now, unit));
+  if (!task.clean.pinned_by.empty()) return task;
+  const TableId table = task.clean.table.id;
+  SKEP_ASSIGN_OR_RETURN(task.now, state.catalog().View(table));
+  const std::string& partition = task.clean.row.partition;
+  SKEP_ASSIGN_OR_RETURN(task.record, state.files().RecordOf(table, partition));
+  task.dropped =
+      !partition.empty() && !state.catalog().HasPartition(task.now.table.name, partition);
+  return task;
+}
+
+void Cleaner::BeginGroup() {
+  const auto count = static_cast<ptrdiff_t>(std::min(todo_.size(), kMaxGroupSize));
+  Ask<Group>(
+      [ids = std::vector(todo_.begin(), todo_.begin() + count)](
+          state::State& state, state::Now now, state::Unit& unit) {
+        Group group;
+        for (const CompactionId id : ids) {
+          absl::StatusOr<Task> task = BeginTask(state, id, now, unit);
+          // Ended meanwhile, dropped with its table, or refused (NO_CLEANUP): the state has said
+          // so.
+          const bool is_due = task.ok() && task->clean.pinned_by.empty();
+          const bool is_large = is_due && !FitsInGroup(task->clean.table, task->record);
+          if (is_large && !group.tasks.empty()) break;
+          ++group.examined;
+          if (is_due) group.tasks.push_back(*std::move(task));
+          if (is_large) break;
+        }
+        return group;
       },
-      [this](absl::StatusOr<Task> task) {
-        if (WasNotTaken(task.status())) return Finish(task.status());
-        // Ended meanwhile, dropped with its table, or refused (NO_CLEANUP): the state has said so.
-        if (!task.ok() || !task->clean.pinned_by.empty()) return NextEntry();
-        CleanEntry(*task);
+      [this](absl::StatusOr<Group> group) {
+        if (!group.ok()) return Finish(group.status());
+        todo_.erase(todo_.begin(), todo_.begin() + static_cast<ptrdiff_t>(group->examined));
+        tasks_ = std::move(group->tasks);
+        group_size_ = tasks_.size();
+        syncs_.emplace();
+        NextEntry();
       });
+}
+
+// Other duties run while the cleaner waits for the loop, which outdates the remaining tasks.
+void Cleaner::ShortenGroup() {
+  for (; !tasks_.empty(); tasks_.pop_back()) todo_.push_front(tasks_.back().clean.row.id);
+}
+
+void Cleaner::NextEntry() {
+  if (!tasks_.empty() && !stopping()) {
+    const Task task = std::move(tasks_.front());
+    tasks_.pop_front();
+    return CleanEntry(task);
+  }
+  if (!outcomes_.empty()) return EndGroup();
+  todo_.empty() || stopping() ? Finish(absl::OkStatus()) : BeginGroup();
 }
 
 void Cleaner::CleanEntry(const Task& task) {
@@ -100,6 +138,7 @@ void Cleaner::CleanEntry(const Task& task) {
       AuditPartition(fs_, task.now, task.record, AuditMode::kVerify);
   if (!audit.ok()) return Retry(task.clean, dir, MessageOf(audit.status()));
   if (!audit->may_be_foreign) return CleanAudited(task, dir, *std::move(audit));
+  ShortenGroup();
   AskStatus(
       [table = task.now.table, partition = task.record.partition, listing = audit->listing](
           state::State& state, state::Now, state::Unit&) {
@@ -123,6 +162,7 @@ void Cleaner::CleanAudited(const Task& task, const std::string& dir, PartitionAu
   Task recorded = task;
   recorded.record.files.insert(update_.put.begin(), update_.put.end());
   const state::RecordUpdate found{update_.table, update_.partition, std::exchange(update_.put, {})};
+  ShortenGroup();
   AskStatus(
       [found](state::State& state, state::Now now, state::Unit& unit) {
         state.files().UpdateRecord(found, now, unit);
@@ -136,7 +176,10 @@ void Cleaner::CleanAudited(const Task& task, const std::string& dir, PartitionAu
 }
 
 void Cleaner::Remove(const Task& task, const std::string& dir, acid::Listing listing) {
-  const absl::StatusOr<compact::CleanReport> report = compact::Clean(fs_, RequestOf(task, dir));
+  const absl::StatusOr<compact::CleanReport> report = [&] {
+    const fs::SyncGroup::Scope scope(syncs_->IfWorthIt(group_size_), dir);
+    return compact::Clean(fs_, RequestOf(task, dir));
+  }();
   if (report.ok() && report->IsDone()) {
     FileSizes recorded = task.record.files;
     for (const std::string& path : update_.erase) recorded.erase(path);
@@ -236,30 +279,45 @@ void Cleaner::Retry(const state::CleanTask& task,
 }
 
 void Cleaner::Report(const state::CleanTask& task, state::FinishClean command) {
-  const bool done = command.done;
-  AskStatus(
-      [command = std::move(command),
-       table = task.table.id,
-       location = task.table.location,
-       update = std::exchange(update_, {}),
-       checks = std::exchange(checks_, {})](
+  outcomes_.push_back({std::move(command),
+                       task.table.id,
+                       task.table.location,
+                       std::exchange(update_, {}),
+                       std::exchange(checks_, {})});
+  NextEntry();
+}
+
+void Cleaner::EndGroup() {
+  // What is not stored is done again by the next pass.
+  if (absl::Status synced = syncs_->Sync(); !synced.ok()) return Finish(std::move(synced));
+  Ask<bool>(
+      [outcomes = std::exchange(outcomes_, {})](
           state::State& state, state::Now now, state::Unit& unit) {
-        const TableRow* const current = state.catalog().FindTable(table);
-        if (current != nullptr && current->location != location)
-          return absl::AbortedError("the table has moved, so the next pass cleans its copy");
-        state.files().UpdateRecord(update, now, unit);
-        for (const state::FileCheck& check : checks) state.files().NoteFileCheck(check, now, unit);
-        return state.compactions().FinishCleaning(command, now, unit);
+        bool cleaned_any = false;
+        for (const auto& [command, table, location, update, checks] : outcomes) {
+          // If the table has moved, the next pass cleans its copy.
+          const TableRow* const current = state.catalog().FindTable(table);
+          if (current != nullptr && current->location != location) continue;
+          state.files().UpdateRecord(update, now, unit);
+          for (const state::FileCheck& check : checks)
+            state.files().NoteFileCheck(check, now, unit);
+          // An entry that the state refuses has ended.
+          cleaned_any |=
+              state.compactions().FinishCleaning(command, now, unit).ok() && command.done;
+        }
+        return cleaned_any;
       },
-      [this, done](const absl::Status& status) {
-        // What the loop could not take is done again by the next pass; what it refuses has ended.
-        if (WasNotTaken(status)) return Finish(status);
-        cleaned_any_ |= status.ok() && done;
+      [this](const absl::StatusOr<bool>& cleaned_any) {
+        if (!cleaned_any.ok()) return Finish(cleaned_any.status());
+        cleaned_any_ |= *cleaned_any;
         NextEntry();
       });
 }
 
 void Cleaner::Finish(absl::Status status) {
+  tasks_.clear();
+  outcomes_.clear();
+  syncs_.reset();
   // Of each object only the oldest entry is ready: the next one may be now.
   const auto next = cleaned_any_ ? PassResult::Next::kGoOn : PassResult::Next::kRest;
   EndPass({std::move(status), next});

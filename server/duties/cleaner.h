@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/duties/checks/file_audit.h"
 #include "server/duties/duty.h"
@@ -12,13 +13,14 @@
 #include "server/state/compaction/compactions.h"
 #include "server/state/files/files.h"
 #include "storage/compact/clean.h"
+#include "storage/fs/posix/sync_group.h"
 
 namespace skep::duties {
 
 // Removes what compactions replaced, once nobody can read it any more.
 //
-//   ReadyToClean ─▶ each: BeginClean ─▶ audit ─▶ remove, verify ─▶ FinishCleaning
-//                             └─ pinned: the entry waits, the others go on
+//   ReadyToClean ─▶ each group: BeginClean ─▶ each: audit, remove, verify ─▶ sync ─▶ FinishCleaning
+//                                   └─ pinned: the entry waits, the others go on
 //
 // BeginClean is durable before the first file goes, and what goes is selected with the list
 // of the compaction's own sequence; of directories that hold nothing but aborted writes with the
@@ -49,7 +51,28 @@ class Cleaner final : public Duty {
     bool dropped = false;  // the partition
   };
 
+  // One entry, or several small ones (groups.h).
+  struct Group {
+    std::deque<Task> tasks;
+    size_t examined = 0;  // ids, including those that have to wait or have ended
+  };
+  // What is stored about an entry once its removals are durable.
+  struct Outcome {
+    state::FinishClean command;
+    TableId table;
+    std::string location;
+    state::RecordUpdate update;
+    std::vector<state::FileCheck> checks;
+  };
+
+  static absl::StatusOr<Task> BeginTask(state::State& state,
+                                        CompactionId id,
+                                        state::Now now,
+                                        state::Unit& unit);
   void Pass() override;
+  void BeginGroup();
+  void ShortenGroup();
+  void EndGroup();
   void NextEntry();
   void CleanEntry(const Task& task);
   void CleanAudited(const Task& task, const std::string& dir, PartitionAudit audit);
@@ -70,6 +93,10 @@ class Cleaner final : public Duty {
 
   // Of the running pass.
   std::deque<CompactionId> todo_;
+  std::deque<Task> tasks_;  // the rest of the current group
+  std::vector<Outcome> outcomes_;
+  std::optional<fs::SyncGroup> syncs_;
+  size_t group_size_ = 0;
   bool cleaned_any_ = false;
   state::RecordUpdate update_;            // stored with the outcome of the current entry
   std::vector<state::FileCheck> checks_;  // of its outputs; likewise

@@ -21,11 +21,14 @@ class LocalQueue final : public state::WorkerQueue {
   explicit LocalQueue(CommandPort& port) : port_(port) {}
 
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
+  void ClaimGroup(const state::ClaimCompaction& command, ClaimedGroup done) override;
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
   void Publish(const state::PublishCompaction& command, Done done) override;
   void Fail(const state::FinishCompaction& command, Done done) override;
 
  private:
+  void ClaimUpTo(size_t limit, const state::ClaimCompaction& command, ClaimedGroup done);
+
   CommandPort& port_;
 };
 

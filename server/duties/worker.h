@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
-#include "server/duties/claim_watch.h"
 #include "server/duties/pacer.h"
 #include "server/state/compaction/worker_queue.h"
 #include "storage/compact/job.h"
@@ -26,6 +26,10 @@ compact::CompactionRequest JobOf(fs::FileSystem& fs, const state::ClaimedCompact
 // and publishes. Otherwise it reports REFUSED (nothing to do, or unsupported), FAILED, or
 // INITIATED when it is told to stop, so that another worker can take the entry.
 //
+// Small compactions are claimed as a group (groups.h), and each succeeds or fails by itself:
+//
+//   merge all ─▶ sync ─▶ install all ─▶ sync ─▶ report all
+//
 // The job blocks its executor for as long as it runs: give each worker one with a thread of its
 // own. Start, Wake, Stop and status are thread-safe; Stop reports once the job has ended and the
 // claim is given back.
@@ -37,8 +41,8 @@ class Worker {
     std::chrono::milliseconds beat{10'000};  // between renewals of the claim
     std::chrono::milliseconds retry{1'000};  // of a publication that the loop could not take
     int publish_attempts = 10;
-    std::string pool;  // empty: the default pool
-    int threads = 1;   // per compaction; 0: one per core
+    std::string pool;                             // empty: the default pool
+    int threads = 1;                              // per compaction or group; 0: one per core
     std::optional<int64_t> min_checkpoint_bytes;  // unset: no compaction is resumed
     // For tests that kill or fail at a step of the job (compact::kStep…), and after "published".
     std::function<void(std::string_view)> at_step;
@@ -54,6 +58,7 @@ class Worker {
          Executor& executor,
          Clock& clock,
          fs::FileSystem& fs);
+  ~Worker();
 
   void Start() { pacer_.Start(); }
   void Wake() { pacer_.Wake(); }
@@ -61,17 +66,12 @@ class Worker {
   Pacer::Status status() const { return pacer_.status(); }
 
  private:
+  class Attempt;
+
   void Pass(Pacer::Finished finished);
-  void Work(const state::ClaimedCompaction& claimed);
-  absl::Status Progress(const CompactionBytes& bytes);
-  absl::Status VerifyFiles(fs::FileSystem& fs, const state::ClaimedCompaction& claimed);
-  void BlameContents(const state::ClaimedCompaction& claimed, const absl::Status& error);
-  void Conclude(const absl::StatusOr<compact::CompactionResult>& result,
-                const compact::CompactionRequest& request);
-  void Publish(int attempt);
-  void Published(const absl::Status& status, int attempt);
-  void GiveUp(CompactionState state, const std::string& message, bool nothing_to_do = false);
-  void Finish(absl::Status status, PassResult::Next next);
+  void Work(std::vector<state::ClaimedCompaction> claims);
+  void MergeAndInstall();
+  void Reported(PassResult result);
 
   const Options options_;
   state::WorkerQueue& queue_;
@@ -81,17 +81,10 @@ class Worker {
 
   // Of the running pass.
   Pacer::Finished finished_;
-  CompactionRow row_;
-  MonoTime began_{};
-  CompactionBytes bytes_;  // as last reported
-  absl::Status refusal_;  // why the job must not go on
-  bool damaged_ = false;  // the directory differs from the claim's record
-  std::string damaged_file_;  // an input whose contents are wrong
-  bool needs_write_id_ = false;
-  ErrorReason failure_ = ErrorReason::kUnspecified;
-  state::PublishCompaction publication_;
-  std::vector<std::string> unpublished_;  // paths that are invisible until the publication
-  std::shared_ptr<ClaimWatch> watch_;
+  PassResult result_;
+  std::vector<std::unique_ptr<Attempt>> attempts_;
+  size_t unreported_ = 0;
+  std::vector<state::ClaimedCompaction> large_;  // the claim that runs alone after the others
 
   Pacer pacer_;  // last: it calls the others
 };

@@ -2,19 +2,21 @@
 
 #include <algorithm>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "storage/acid/names.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/compact/checks/content_check.h"
 #include "storage/compact/input_check.h"
-#include "storage/table/record/replacement.h"
-#include "storage/trash/trash.h"
 #include "storage/fs/location.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/model/errors.h"
-#include "storage/base/parallel.h"
+#include "storage/table/record/replacement.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
+#include "storage/trash/trash.h"
 
 namespace skep::compact {
 
@@ -141,6 +143,8 @@ absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& reques
   }
   for (const std::vector<acid::Removal>& round : found.replaced.rounds) {
     if (!report.failed.empty()) break;
+    std::optional<fs::SyncGroup::Scope> at_once;  // the next round holds the proof for this one
+    if (&round != &found.replaced.rounds.back()) at_once.emplace(nullptr, "");
     SKEP_RETURN_IF_ERROR(RemoveRound(fs, request, round, trash::TrashReason::kReplaced, &report));
   }
   SKEP_RETURN_IF_ERROR(

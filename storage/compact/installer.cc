@@ -1,6 +1,7 @@
 #include "storage/compact/installer.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/model/errors.h"
 
 namespace skep::compact {
@@ -30,6 +32,8 @@ class RenamingInstaller final : public Installer {
                        const std::function<void()>& between,
                        const Action& /*poll*/) override {
     for (const std::string& name : outputs) {
+      std::optional<fs::SyncGroup::Scope> at_once;  // a delta must not outlast its delete delta
+      if (name != outputs.back()) at_once.emplace(nullptr, "");
       SKEP_RETURN_IF_ERROR(fs_.RenameNoReplace(BuildDir(name), fs::JoinPath(target_dir_, name)));
       in_target_.push_back(name);
       SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(target_dir_));

@@ -12,6 +12,7 @@
 #include "storage/acid/names.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/log.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/checks/content_check.h"
@@ -21,7 +22,6 @@
 #include "storage/compact/input_choice.h"
 #include "storage/compact/inputs.h"
 #include "storage/compact/installer.h"
-#include "storage/table/record/replacement.h"
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/verify.h"
@@ -30,12 +30,12 @@
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
-#include "storage/base/parallel.h"
+#include "storage/model/properties/internal_keys.h"
 #include "storage/table/inspect/faulty_indexes.h"
 #include "storage/table/inspect/field_spelling.h"
 #include "storage/table/record/checksumming_file_system.h"
+#include "storage/table/record/replacement.h"
 #include "storage/table/sources.h"
-#include "storage/model/properties/internal_keys.h"
 
 namespace skep::compact {
 
@@ -86,17 +86,20 @@ class Job {
       SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(request_.directory));
     }
     if (plan_.outcome != PlanOutcome::kMerge) return CompactionResult{.plan = std::move(plan_)};
-    const absl::Status status = RunSteps();
-    if (!status.ok()) {
-      if (!keeps_checkpoint_) installer_->Tidy();
-      installer_->Withdraw();
-      return status;
-    }
+    SKEP_RETURN_IF_ERROR(UndoUnlessOk(RunSteps()));
     return CompactionResult{.plan = std::move(plan_),
                             .totals = totals_,
                             .bytes = progress_.bytes,
                             .outputs = names_,
-                            .checksums = std::move(checksums_)};
+                            .checksums = std::move(checksums_),
+                            .awaits_install = request_.install_later};
+  }
+
+  // In place of Run, for what another job has built.
+  absl::Status InstallBuilt(const CompactionResult& built) {
+    names_ = built.outputs;
+    progress_.bytes = built.bytes;
+    return UndoUnlessOk(Install());
   }
 
   absl::Status PlanWork() {
@@ -127,6 +130,13 @@ class Job {
   }
 
  private:
+  absl::Status UndoUnlessOk(absl::Status status) {
+    if (status.ok()) return status;
+    if (!keeps_checkpoint_) installer_->Tidy();
+    installer_->Withdraw();
+    return status;
+  }
+
   uint32_t Fingerprint() const {
     uint32_t sum = Crc32c(fs::BaseName(BuildDir(insert_output())));
     const auto add = [&](const auto& key, const auto& value) {
@@ -205,7 +215,7 @@ class Job {
     SKEP_RETURN_IF_ERROR(Seal());
     SKEP_RETURN_IF_ERROR(Verify());
     SKEP_RETURN_IF_ERROR(CheckSelectionUnchanged());
-    return Install();
+    return request_.install_later ? absl::OkStatus() : Install();
   }
 
   void Step(std::string_view step) const {
@@ -531,6 +541,12 @@ absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
   next.write_ids = request.write_ids;
   next.earlier.reset();
   return RunCompaction(fs, next);
+}
+
+absl::Status InstallCompaction(fs::FileSystem& fs,
+                               const CompactionRequest& request,
+                               const CompactionResult& result) {
+  return Job(fs, request).InstallBuilt(result);
 }
 
 }  // namespace skep::compact

@@ -69,9 +69,12 @@ struct CompactionRequest {
   bool bucketed = false;
   OutputNaming naming = OutputNaming::kHive4;
   int32_t rebalance_buckets = 0;  // 0: as many as the inputs have
-  // If set, outputs are built and installed in this existing directory and `directory` is only read.
+  // If set, outputs are built and installed in this existing directory and `directory` is only
+  // read.
   std::string output_directory;
   FileRecord recorded = {};  // the inputs must match its checksums
+  // Stops before the outputs get their names. Only for storage that renames atomically.
+  bool install_later = false;
   int threads = 1;  // 1: everything runs on the calling thread; 0: one per core
 
   int64_t batch_rows = 16384;
@@ -107,6 +110,7 @@ struct CompactionResult {
   CompactionBytes bytes;
   std::vector<std::string> outputs;  // directories installed, by name
   FileChecksums checksums = {};      // of their files
+  bool awaits_install = false;       // see CompactionRequest::install_later
 };
 
 // What would be done; looks at the directory and at tails and row ids, writes nothing.
@@ -118,5 +122,9 @@ absl::StatusOr<Plan> PlanCompaction(fs::FileSystem& fs, const CompactionRequest&
 // inputs changed meanwhile; kStorageUnwritable; what on_progress returned.
 absl::StatusOr<CompactionResult> RunCompaction(fs::FileSystem& fs,
                                                const CompactionRequest& request);
+// The rest of a compaction whose result awaits it, with the same guarantees.
+absl::Status InstallCompaction(fs::FileSystem& fs,
+                               const CompactionRequest& request,
+                               const CompactionResult& result);
 
 }  // namespace skep::compact

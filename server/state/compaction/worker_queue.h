@@ -1,6 +1,8 @@
 #pragma once
 
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
@@ -19,12 +21,23 @@ class WorkerQueue {
  public:
   using ClaimResult = absl::StatusOr<std::optional<ClaimedCompaction>>;  // nullopt: no work
   using Claimed = absl::AnyInvocable<void(ClaimResult)>;
+  using GroupResult = absl::StatusOr<std::vector<ClaimedCompaction>>;  // empty: no work
+  using ClaimedGroup = absl::AnyInvocable<void(GroupResult)>;
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
   virtual ~WorkerQueue() = default;
 
   // First releases any claim that a previous process still holds under the same worker name.
   virtual void Claim(const ClaimCompaction& command, Claimed done) = 0;
+  // The same, but a queue may give several at once if all except the last are small and local.
+  virtual void ClaimGroup(const ClaimCompaction& command, ClaimedGroup done) {
+    Claim(command, [done = std::move(done)](ClaimResult claimed) mutable {
+      if (!claimed.ok()) return done(claimed.status());
+      std::vector<ClaimedCompaction> group;
+      if (claimed->has_value()) group.push_back(**std::move(claimed));
+      done(std::move(group));
+    });
+  }
   virtual void Heartbeat(const HeartbeatCompaction& command, Done done) = 0;
   virtual void Publish(const PublishCompaction& command, Done done) = 0;
   virtual void Fail(const FinishCompaction& command, Done done) = 0;
