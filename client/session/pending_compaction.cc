@@ -1,6 +1,7 @@
 #include "client/session/pending_compaction.h"
 
 #include <algorithm>
+#include <map>
 
 #include "client/session/check_text.h"
 #include "client/session/table_wire.h"
@@ -9,6 +10,9 @@
 
 namespace skep::client {
 namespace {
+
+// Up to this many compactions are asked for, and about, one by one.
+constexpr size_t kFewCompactions = 16;
 
 bool DoesAsMuch(const v1::Compaction& other, const v1::EnqueueCompactionRequest& request) {
   if (!request.properties().empty()) return false;
@@ -37,19 +41,51 @@ absl::StatusOr<v1::EnqueueCompactionRequest> RequestToCompact(const CompactionRe
 absl::StatusOr<PendingCompaction> PendingCompaction::Enqueue(Session& session,
                                                              const CompactionRequest& request,
                                                              Joins joins) {
-  SKEP_ASSIGN_OR_RETURN(v1::EnqueueCompactionRequest message, RequestToCompact(request));
-  message.set_initiator(session.impl().options().host);
-  PendingCompaction pending(session.impl(), std::move(message), joins);
-  SKEP_RETURN_IF_ERROR(pending.EnqueueAgain());
-  return pending;
+  std::vector<PendingCompaction> queued;
+  SKEP_RETURN_IF_ERROR(EnqueueAll(session, request, {&request.partition, 1}, joins, &queued));
+  return std::move(queued.front());
+}
+
+absl::Status PendingCompaction::EnqueueAll(Session& session,
+                                           CompactionRequest request,
+                                           std::span<const std::string> partitions,
+                                           Joins joins,
+                                           std::vector<PendingCompaction>* queued) {
+  SessionImpl& impl = session.impl();
+  const size_t window = partitions.size() > kFewCompactions ? 128 : 1;
+  absl::Status status;
+  for (size_t next = 0; next < partitions.size() && status.ok();) {
+    using Reply = absl::StatusOr<v1::EnqueueCompactionResponse>;
+    std::vector<std::pair<PendingCompaction, std::function<Reply()>>> calls;
+    for (; next < partitions.size() && calls.size() < window; ++next) {
+      request.partition = partitions[next];
+      auto message = RequestToCompact(request);
+      if (status = message.status(); !status.ok()) break;
+      message->set_initiator(impl.options().host);
+      calls.emplace_back(PendingCompaction(impl, *message, joins),
+                         impl.caller().Begin(*message, impl.CallDeadline()));
+    }
+    for (auto& [pending, await] : calls) {
+      Reply reply = await();
+      const absl::Status taken = reply.ok() ? pending.TakeReply(*std::move(reply)) : reply.status();
+      if (taken.ok()) queued->push_back(std::move(pending));
+      status.Update(taken);
+    }
+  }
+  return status;
 }
 
 absl::Status PendingCompaction::EnqueueAgain() {
-  SKEP_ASSIGN_OR_RETURN(reply_, session_->Call(request_));
+  SKEP_ASSIGN_OR_RETURN(auto reply, session_->Call(request_));
+  return TakeReply(std::move(reply));
+}
+
+absl::Status PendingCompaction::TakeReply(v1::EnqueueCompactionResponse reply) {
+  reply_ = std::move(reply);
   last_.Clear();
   last_.set_compaction_id(reply_.compaction_id());
   last_.set_state(reply_.state());
-  if (!reply_.accepted()) SKEP_RETURN_IF_ERROR(Refresh());
+  if (!reply_.accepted() || decided()) SKEP_RETURN_IF_ERROR(Refresh());
   const bool is_unstarted =
       reply_.state() == v1::COMPACTION_STATE_INITIATED && last_.type() == request_.type();
   // The server names a finished one only if that has done all that is asked for.
@@ -64,6 +100,42 @@ absl::Status PendingCompaction::Refresh() {
   SKEP_ASSIGN_OR_RETURN(const auto answer, session_->Call(std::move(request)));
   last_ = answer.compaction();
   return absl::OkStatus();
+}
+
+absl::Status PendingCompaction::RefreshAll(std::span<PendingCompaction> all, bool cleaning) {
+  std::multimap<int64_t, PendingCompaction*> stale;
+  for (PendingCompaction& one : all) {
+    const bool is_ready = one.last_.state() == v1::COMPACTION_STATE_READY_FOR_CLEANING;
+    if (!one.decided() || (cleaning && is_ready)) stale.emplace(one.reply_.compaction_id(), &one);
+  }
+  if (stale.size() > kFewCompactions) {
+    v1::ListCompactionsRequest request;
+    *request.mutable_table() = all.front().request_.table();
+    // The list begins with the table's history, which may be much longer than it is worth.
+    SKEP_ASSIGN_OR_RETURN(auto listed, all.front().session_->List(request, 16 * std::ssize(stale)));
+    for (v1::Compaction& compaction : *listed.mutable_compactions()) {
+      if (const auto found = stale.extract(compaction.compaction_id()))
+        found.mapped()->last_ = std::move(compaction);
+    }
+  }
+  for (const auto& [id, one] : stale) SKEP_RETURN_IF_ERROR(one->Refresh());
+  return absl::OkStatus();
+}
+
+absl::Status PendingCompaction::Poll(std::span<PendingCompaction> all, bool cleaning) {
+  if (all.size() <= kFewCompactions) return RefreshAll(all, cleaning);
+  auto newest = std::ranges::find(all.rbegin(), all.rend(), false, &PendingCompaction::decided);
+  if (newest == all.rend() && cleaning)
+    newest = std::ranges::find_if(all.rbegin(), all.rend(), &PendingCompaction::awaits_cleaner);
+  if (newest == all.rend()) return absl::OkStatus();
+  const bool was_decided = newest->decided();
+  SKEP_RETURN_IF_ERROR(newest->Refresh());
+  const bool is_unchanged = was_decided ? newest->awaits_cleaner() : !newest->decided();
+  return is_unchanged ? absl::OkStatus() : RefreshAll(all, cleaning);
+}
+
+bool PendingCompaction::awaits_cleaner() const {
+  return last_.state() == v1::COMPACTION_STATE_READY_FOR_CLEANING && last_.error_message().empty();
 }
 
 bool PendingCompaction::decided() const {
@@ -89,27 +161,18 @@ absl::Status AwaitCompactions(
     const std::function<absl::Status(const PendingCompaction&)>& keep_waiting) {
   SessionImpl& impl = session.impl();
   const MonoTime start = impl.clock().MonoNow();
-  const auto await = [&](PendingCompaction& one) -> absl::Status {
-    while (!one.decided()) {
-      SKEP_RETURN_IF_ERROR(keep_waiting(one));
-      impl.Sleep(CompactionPause(
-          std::chrono::ceil<std::chrono::milliseconds>(impl.clock().MonoNow() - start)));
-      SKEP_RETURN_IF_ERROR(one.Refresh());
+  while (true) {
+    SKEP_RETURN_IF_ERROR(PendingCompaction::Poll(compactions, /*cleaning=*/false));
+    const PendingCompaction* awaited = nullptr;  // another's if there is one, or else the newest
+    for (PendingCompaction& one : compactions) {
+      while (one.decided() && !one.is_own()) SKEP_RETURN_IF_ERROR(one.EnqueueAgain());
+      if (!one.decided() && (awaited == nullptr || awaited->is_own())) awaited = &one;
     }
-    return absl::OkStatus();
-  };
-  // All are queued first, so that workers can take them together.
-  for (PendingCompaction& one : compactions) {
-    while (!one.is_own()) {
-      SKEP_RETURN_IF_ERROR(await(one));
-      SKEP_RETURN_IF_ERROR(one.EnqueueAgain());
-    }
+    if (awaited == nullptr) return absl::OkStatus();
+    SKEP_RETURN_IF_ERROR(keep_waiting(*awaited));
+    impl.Sleep(CompactionPause(
+        std::chrono::ceil<std::chrono::milliseconds>(impl.clock().MonoNow() - start)));
   }
-  for (PendingCompaction& one : compactions) {
-    SKEP_RETURN_IF_ERROR(one.Refresh());
-    SKEP_RETURN_IF_ERROR(await(one));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace skep::client

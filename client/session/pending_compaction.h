@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <span>
+#include <vector>
 
 #include "client/session/session_impl.h"
 #include "skep/compaction.h"
@@ -27,7 +28,19 @@ class PendingCompaction {
   static absl::StatusOr<PendingCompaction> Enqueue(Session& session,
                                                    const CompactionRequest& request,
                                                    Joins joins);
+  // Asks for `request` in each of the partitions, without waiting for one answer before the next.
+  // After an error too, `queued` has those that were answered.
+  static absl::Status EnqueueAll(Session& session,
+                                 CompactionRequest request,
+                                 std::span<const std::string> partitions,
+                                 Joins joins,
+                                 std::vector<PendingCompaction>* queued);
   absl::Status Refresh();
+  // Refreshes those that are not decided, and with `cleaning` those that wait for the cleaner. All
+  // must be of one table.
+  static absl::Status RefreshAll(std::span<PendingCompaction> all, bool cleaning);
+  // The same, but of many it asks only about the newest, as long as that one stays as it is.
+  static absl::Status Poll(std::span<PendingCompaction> all, bool cleaning);
   // Replaces another's compaction, once that is decided.
   absl::Status EnqueueAgain();
 
@@ -40,10 +53,13 @@ class PendingCompaction {
   bool decided() const;
   // The result is visible, or there was nothing to do.
   bool succeeded() const;
+  // The result is visible, and the cleaner has neither finished nor failed.
+  bool awaits_cleaner() const;
 
  private:
   PendingCompaction(SessionImpl& session, v1::EnqueueCompactionRequest request, Joins joins)
       : session_(&session), request_(std::move(request)), joins_(joins) {}
+  absl::Status TakeReply(v1::EnqueueCompactionResponse reply);
 
   SessionImpl* session_;
   v1::EnqueueCompactionRequest request_;

@@ -21,6 +21,7 @@ using client::PendingCompaction;
 using std::chrono::milliseconds;
 
 constexpr milliseconds kPinCheckInterval{200};
+constexpr milliseconds kCountInterval{2000};  // for the line of progress
 // A visible result is what was asked for; files that nobody reads go within moments of it, so a
 // little patience usually shows the end of it all.
 constexpr milliseconds kCleaningGrace{10'000};
@@ -90,13 +91,13 @@ class Compaction {
 
   absl::StatusOr<int> Start(const std::vector<std::string>& partitions) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
-    for (const std::string& partition : partitions) {
-      SKEP_ASSIGN_OR_RETURN(PendingCompaction queued,
-                            PendingCompaction::Enqueue(*session,
-                                                       RequestOf(resource_, partition, options_),
-                                                       PendingCompaction::Joins::kSufficient));
-      Tell(queue_.emplace_back(std::move(queued)));
-    }
+    const absl::Status status = PendingCompaction::EnqueueAll(*session,
+                                                              RequestOf(resource_, "", options_),
+                                                              partitions,
+                                                              PendingCompaction::Joins::kSufficient,
+                                                              &queue_);
+    for (const PendingCompaction& queued : queue_) Tell(queued);
+    SKEP_RETURN_IF_ERROR(status);
     return std::ranges::all_of(queue_, &PendingCompaction::is_own) ? kDone : kConflict;
   }
 
@@ -124,18 +125,25 @@ class Compaction {
   // Until every compaction is decided, and a moment longer for the cleaner.
   absl::StatusOr<int> Wait() {
     SKEP_ASSIGN_OR_RETURN(const bool works, SomebodyWorks());
-    if (!works) return kFailed;
+    if (!works) return Leave(kFailed);
     const Timestamp start = run_.io().clock.Now();
     std::optional<Timestamp> visible;
     Timestamp pins_checked = start;
+    Timestamp counted = start;
     run_.io().catch_interrupts(true);
     while (true) {
       SKEP_RETURN_IF_ERROR(Ask());
       const Timestamp now = run_.io().clock.Now();
+      if (run_.io().err_is_terminal && now - counted >= kCountInterval) {
+        SKEP_RETURN_IF_ERROR(PendingCompaction::RefreshAll(queue_, /*cleaning=*/false));
+        counted = now;
+        continue;  // one may have to be queued again
+      }
       ShowProgress(now - start);
       if (AllDecided()) {
         if (!visible.has_value()) visible = now;
-        if (!AnyReady() || !cleaner_ || now - *visible >= kCleaningGrace)
+        if (std::ranges::none_of(queue_, &PendingCompaction::awaits_cleaner) || !cleaner_ ||
+            now - *visible >= kCleaningGrace)
           return Result(now - start);
         // The server lists directories to answer this, so it is not asked at every poll.
         if (now - std::max(*visible, pins_checked) >= kPinCheckInterval) {
@@ -146,12 +154,12 @@ class Compaction {
         EndProgress();
         run_.Say("not finished after " + FormatSpan(now - start) +
                  "; it continues in the background. " + Reattach());
-        return kWaitTimeout;
+        return Leave(kWaitTimeout);
       }
       if (run_.io().interrupted) {
         EndProgress();
         run_.Say("detached; " + Names() + " on. " + Reattach());
-        return kInterrupted;
+        return Leave(kInterrupted);
       }
       SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
       session->impl().Sleep(client::CompactionPause(now - start));
@@ -197,10 +205,15 @@ class Compaction {
     run_.io().out << Printable(line) << "\n";
   }
 
+  // What is printed about each one must be current.
+  absl::StatusOr<int> Leave(int code) {
+    SKEP_RETURN_IF_ERROR(PendingCompaction::RefreshAll(queue_, /*cleaning=*/true));
+    return code;
+  }
+
   absl::Status Ask() {
+    SKEP_RETURN_IF_ERROR(PendingCompaction::Poll(queue_, /*cleaning=*/true));
     for (PendingCompaction& queued : queue_) {
-      if (!queued.decided() || queued.last().state() == kReady)
-        SKEP_RETURN_IF_ERROR(queued.Refresh());
       while (queued.decided() && !queued.is_own()) {
         EndProgress();
         outdone_.push_back(queued);
@@ -213,11 +226,6 @@ class Compaction {
   }
 
   bool AllDecided() const { return std::ranges::all_of(queue_, &PendingCompaction::decided); }
-  bool AnyReady() const {
-    return std::any_of(queue_.begin(), queue_.end(), [](const PendingCompaction& queued) {
-      return queued.last().state() == kReady && queued.last().error_message().empty();
-    });
-  }
 
   // Waiting longer is of no use while a transaction may still read the replaced files.
   bool ReadersPin() {
@@ -233,7 +241,7 @@ class Compaction {
 
   absl::StatusOr<int> Result(milliseconds took) {
     EndProgress();
-    int code = kDone;
+    SKEP_ASSIGN_OR_RETURN(int code, Leave(kDone));
     for (const PendingCompaction& queued : queue_) {
       const bool nothing_to_do = queued.last().nothing_to_do();
       const bool ready = queued.last().state() == kReady;

@@ -119,12 +119,11 @@ absl::Status Compact(Context& context, const Name& name, const PartitionTerms& t
   if (partitions.empty() && !terms.empty()) return context.NoSuchPartition(terms);
   SKEP_RETURN_IF_ERROR(context.transactions.EndStatement());
   request.table = table.name;
+  std::vector<PendingCompaction> answered;
+  SKEP_RETURN_IF_ERROR(PendingCompaction::EnqueueAll(
+      context.session(), request, partitions, PendingCompaction::Joins::kUnstarted, &answered));
   std::vector<PendingCompaction> compactions;
-  for (const std::string& partition : partitions) {
-    request.partition = partition;
-    SKEP_ASSIGN_OR_RETURN(PendingCompaction one,
-                          PendingCompaction::Enqueue(
-                              context.session(), request, PendingCompaction::Joins::kUnstarted));
+  for (PendingCompaction& one : answered) {
     const bool is_new = one.reply().accepted();
     if (!is_new && one.is_own()) context.environment.warn(one.reply().message());
     if (!wait && !one.is_own())
