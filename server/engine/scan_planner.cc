@@ -201,7 +201,7 @@ class ScanPlanner {
       SKEP_ASSIGN_OR_RETURN(const auto scan, open(write_ids_, std::nullopt));
       return describer_->AddGroups(partition, scan->pieces(), write_ids_, groups);
     }
-    SKEP_ASSIGN_OR_RETURN(const auto changes, changes_->Plan(directories, open));
+    SKEP_ASSIGN_OR_RETURN(const auto changes, changes_->Plan(*trash_, directories, open));
     for (const table::PlannedChange& change : changes) {
       const size_t first = groups.size();
       SKEP_RETURN_IF_ERROR(

@@ -7,12 +7,10 @@
 #include "storage/acid/selection.h"
 #include "storage/base/status_macros.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/rows/row_positions.h"
 
 namespace skep::table {
 namespace {
-
-// Column id of originalTransaction in an ACID file (RW-1).
-constexpr size_t kWriteIdColumn = 2;
 
 int64_t BytesOfGroup(size_t capacity) {
   constexpr size_t kNodeBytes = 112;
@@ -30,47 +28,12 @@ void MergeRuns(std::vector<int64_t>::iterator begin, std::vector<int64_t>::itera
   }
 }
 
-struct Range {
-  int64_t first = 0;
-  int64_t last = 0;
-};
-
-// The original write ids of a file's rows; nullopt where its statistics are not to be believed
-// (M-4).
-std::optional<Range> WriteIdsOf(const SourceFile& file) {
-  if (file.synthetic) return Range{file.synthetic->write_id, file.synthetic->write_id};
-  if (file.tail == nullptr || !file.tail->StatisticsTrusted()) return std::nullopt;
-  if (file.tail->file_statistics.size() <= kWriteIdColumn) return std::nullopt;
-  const orc::ColumnStatistics& column = file.tail->file_statistics[kWriteIdColumn];
-  if (!column.int_min || !column.int_max) return std::nullopt;
-  return Range{*column.int_min, *column.int_max};
-}
-
 bool MayHit(const SourceFile& deletes, const SourceFile& inserts) {
   if (deletes.dir && inserts.dir && !acid::DeleteDeltaApplies(*deletes.dir, *inserts.dir)) {
     return false;
   }
-  const auto victims = WriteIdsOf(deletes);
-  const auto rows = WriteIdsOf(inserts);
-  if (!victims || !rows) return true;
-  return victims->first <= rows->last && rows->first <= victims->last;
-}
-
-// A position in a delete file that is at most a few batches before its first event at or above
-// `key`. Without a row index, seeking is no faster than reading.
-absl::StatusOr<int64_t> SeekBefore(fs::FileSystem& fs, SourceFile file, const orc::AcidKey& key) {
-  constexpr int64_t kCloseEnough = 1 << 16;
-  if (file.tail == nullptr) {
-    SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs, file.path, file.logical_length));
-  }
-  if (file.tail == nullptr || file.tail->row_index_stride.value_or(0) == 0) return 0;
-  int64_t low = 0;
-  for (auto high = static_cast<int64_t>(file.tail->rows); high - low > kCloseEnough;) {
-    const int64_t middle = low + (high - low) / 2;
-    SKEP_ASSIGN_OR_RETURN(const auto found, ReadRowId(fs, file, middle));
-    (found && *found < key ? low : high) = middle;
-  }
-  return low;
+  const WriteIdRange victims = WriteIdsOf(deletes), rows = WriteIdsOf(inserts);
+  return victims.first <= rows.last && rows.first <= victims.last;
 }
 
 }  // namespace

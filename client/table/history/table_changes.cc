@@ -63,10 +63,16 @@ absl::StatusOr<std::vector<Split>> PlanPartitions(PastTable& past,
       options.selection = std::move(selection);
       return past.OpenScan(directories, ids, options);
     };
-    SKEP_ASSIGN_OR_RETURN(const auto planned, planner.Plan(directories, open));
+    SKEP_ASSIGN_OR_RETURN(const auto planned, planner.Plan(*past.files(), directories, open));
     for (const table::PlannedChange& change : planned)
       SKEP_RETURN_IF_ERROR(PackChange(partition, change, how, empty, splits));
   }
+  // The versions that read the same rows follow each other, so that they can share them.
+  std::ranges::stable_sort(splits, {}, [](const Split& split) {
+    const table::ScanPiece& first = split.partitions[0].pieces[0];
+    return std::pair<std::string_view, int64_t>(first.file.path,
+                                                first.rows ? first.rows->begin : 0);
+  });
   return splits;
 }
 

@@ -35,7 +35,9 @@ class ChangePlanner {
   static absl::StatusOr<ChangePlanner> Make(const std::vector<CommittedVersion>& versions,
                                             WriteIdSnapshot write_ids);
 
-  absl::StatusOr<std::vector<PlannedChange>> Plan(const PastDirectories& directories,
+  // `fs` reads the files that `open` finds.
+  absl::StatusOr<std::vector<PlannedChange>> Plan(fs::FileSystem& fs,
+                                                  const PastDirectories& directories,
                                                   const OpenScan& open) const;
 
  private:
@@ -45,11 +47,6 @@ class ChangePlanner {
     int64_t high = 0;
     std::vector<int64_t> open = {};
   };
-
-  absl::Status AddWrite(int64_t write_id,
-                        const acid::Selection& own,
-                        const OpenScan& open,
-                        std::vector<PlannedChange>& changes) const;
 
   WriteIdSnapshot last_;
   std::map<int64_t, Step> steps_;  // by write id
