@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/synchronization/mutex.h>
 #include <arrow/array.h>
 #include <arrow/array/util.h>
 #include <arrow/record_batch.h>
@@ -27,6 +28,7 @@
 #include "client/python/sql.h"
 #include "client/session/definitions.h"
 #include "client/session/pending_compaction.h"
+#include "client/table/find_rows.h"
 #include "client/table/row_locks.h"
 #include "skep/errors.h"
 #include "skep/merge.h"
@@ -35,6 +37,7 @@
 #include "skep/table_reader.h"
 #include "skep/table_writer.h"
 #include "storage/base/transformed.h"
+#include "storage/format/vocabulary.h"
 
 namespace skep::python {
 namespace {
@@ -171,6 +174,34 @@ std::tuple<Strings, nb::list> PlanSplits(const Transaction& txn,
         Check(client::TableReader::PlanSplits(*txn.Get(), NameOf(table), options, split_bytes));
   }
   return {std::move(splits), Take(*warnings)};
+}
+
+// Returns the table's id and numbering, and batches whose last column is each row's index in
+// `batch`.
+std::tuple<int64_t, int64_t, std::vector<Batch>> FindRows(const Transaction& txn,
+                                                          const std::string& table,
+                                                          const Strings& columns,
+                                                          nb::handle batch,
+                                                          bool nanoseconds) {
+  const auto ids = ImportBatch(batch);
+  const auto write_ids = ValuesOf<int64_t>(*ids, "writeid"),
+             row_ids = ValuesOf<int64_t>(*ids, "rowid");
+  const auto buckets = ValuesOf<int32_t>(*ids, "bucketid");
+  const arrow::StringArray partitions(ids->GetColumnByName("partition")->data());
+  const nb::gil_scoped_release unlocked;
+  client::WantedRows wanted;
+  for (int64_t i = 0; i < ids->num_rows(); ++i)
+    wanted[partitions.GetString(i)].emplace_back(orc::AcidKey{write_ids[i], buckets[i], row_ids[i]},
+                                                 i);
+  auto found = Check(client::FindRows(txn->core(), NameOf(table), columns, std::move(wanted)));
+  std::vector<Batch> batches;
+  for (auto& [stored, numbers] : found.batches) {
+    const auto rows = Check(format::FromVocabulary(
+        *stored, nanoseconds ? format::TimestampUnit::kNano : format::TimestampUnit::kMicro));
+    batches.push_back({rows->AddColumn(rows->num_columns(), "row__id", ArrayOf(std::move(numbers)))
+                           .ValueOrDie()});
+  }
+  return {found.table_id.value(), found.numbering, std::move(batches)};
 }
 
 // ---- writing ----
@@ -382,8 +413,6 @@ void DefineReading(nb::module_& module) {
           nb::arg("requested_schema") = nb::none());
   nb::class_<Reader>(module, "Reader")
       .def("empty_batch", EmptyBatch)
-      .def("table_id", [](const Reader& reader) { return reader.handle->table_id().value(); })
-      .def("numbering", [](const Reader& reader) { return reader.handle->numbering(); })
       .def("next", NextBatch, Unlocked())
       .def("take_warnings", [](const Reader& reader) { return Take(*reader.warnings); });
   nb::class_<client::ReadCache>(module, "ReadCache")
@@ -435,6 +464,7 @@ void DefineTransaction(nb::module_& module) {
       .def("check_missed_rows", CheckMissedRows, Unlocked())
       .def("read", OpenReader, nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("splits", PlanSplits)
+      .def("find_rows", FindRows)
       .def("write", OpenWriter, Unlocked())
       .def("add_columns", AddColumns, Unlocked())
       .def("merge", Merge);
@@ -462,6 +492,7 @@ void DefineSession(nb::module_& module) {
 void DefineModule(nb::module_& module) {
   // A session that is still referenced when the interpreter exits is not a leak to report.
   nb::set_leak_warnings(false);
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // as in skepctl
   nb::register_exception_translator([](const std::exception_ptr& thrown, void*) {
     try {
       std::rethrow_exception(thrown);

@@ -50,6 +50,7 @@ class SqlResult(Rows):
 class _Connection:
     def __init__(self, session: _native.Session) -> None:
         self.native = _native.open_sql(session)
+        self.database = ""  # empty if a statement may have changed it
 
 
 class Connections:
@@ -65,6 +66,7 @@ class Connections:
             self._local.connection = _Connection(self._session)
             self._all.add(self._local.connection)
         native: _native.Sql = self._local.connection.native
+        self._local.connection.database = ""
         try:
             row = _parameter_row(parameters)
             nanoseconds = is_nanoseconds(timestamps)
@@ -83,7 +85,9 @@ class Connections:
         """Returns the calling thread's current database."""
         if not hasattr(self._local, "connection"):
             return "default"
-        return str(self.execute("SELECT current_database()", (), "us").to_arrow()[0][0])
+        connection: _Connection = self._local.connection
+        connection.database = connection.database or str(self.execute("SELECT current_database()", (), "us").to_arrow()[0][0])
+        return connection.database
 
     def close(self) -> None:
         for connection in list(self._all):

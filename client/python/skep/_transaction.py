@@ -319,17 +319,11 @@ class Transaction:
         """Yields the rows with their ids. Their files are chosen before the caller writes any."""
         columns = self._at_least_one(table, columns)
         for split in self.splits(table, columns=columns, where=where, split_bytes=_CHANGE_SPLIT_BYTES):
-            yield from _with_exact_timestamps(functools.partial(read_split, split, row_ids=True), iter)
+            yield from _with_exact_timestamps(functools.partial(_read_with_ids, split))
 
-    def _find(self, table: str, columns: list[str], wanted: pa.Table) -> list[tuple[pa.RecordBatch, pa.Array]]:
-        reader = self._native.read(table, self._read_options(table, None, ()), None)
-        _row_ids.check_origin(table, reader, wanted)
-
-        def read(timestamps: TimeUnit) -> Rows:
-            options = self._read_options(table, self._at_least_one(table, columns), (), True, timestamps)
-            return Rows(lambda: self._native.read(table, options, self._cache))
-
-        return _with_exact_timestamps(read, lambda rows: _row_ids.find(table, wanted, rows))
+    def _find(self, table: str, columns: list[str], wanted: pa.RecordBatch) -> list[tuple[pa.RecordBatch, pa.Array]]:
+        found = _with_exact_timestamps(lambda unit: self._native.find_rows(table, columns, wanted, is_nanoseconds(unit)))
+        return _row_ids.locate(table, wanted, *found)
 
     @contextlib.contextmanager
     def _statement(self, table: str, kind: WriteKind) -> Iterator[_native.Writer]:
@@ -370,14 +364,18 @@ def _unless_empty(items: Iterable[T]) -> Iterator[T] | None:
     return itertools.chain(first, rest) if first else None
 
 
-def _with_exact_timestamps(read: Callable[..., Rows], select: Callable[[Rows], Iterator[T]]) -> list[T]:
-    """Collects what `select` picks from the rows, which are read with a unit that holds their timestamps."""
+def _read_with_ids(split: str, unit: TimeUnit) -> list[pa.RecordBatch]:
+    return list(read_split(split, row_ids=True, timestamps=unit))
+
+
+def _with_exact_timestamps(read: Callable[[TimeUnit], T]) -> T:
+    """Reads with a unit that holds the rows' timestamps."""
     try:
-        return list(select(read(timestamps="us")))
+        return read("us")
     except InvalidArgumentError as error:
         if error.reason != "VALUE_OUT_OF_RANGE":
             raise
-    return list(select(read(timestamps="ns")))
+    return read("ns")
 
 
 def as_list(names: str | Sequence[str]) -> list[str]:
