@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <absl/cleanup/cleanup.h>
+#include <arrow/record_batch.h>
 #include <fmt/format.h>
 
 #include "client/sql/engine/seeded_random.h"
@@ -263,9 +264,17 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
 
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> ToBatch(const Chunk& chunk,
                                                             const std::vector<Column>& columns) {
-  std::vector<idx_t> rows(chunk.size);
-  std::iota(rows.begin(), rows.end(), 0);
-  return ToBatch(chunk, 0, columns, rows);
+  const auto schema = format::ArrowSchemaOf(columns);
+  arrow::ArrayDataVector arrays;
+  for (int i = 0; i < std::ssize(columns); ++i) {
+    if (arrays.emplace_back(chunk.columns[i].ToArray(chunk.size, schema->field(i)->type())))
+      continue;
+    std::vector<idx_t> rows(chunk.size);
+    std::iota(rows.begin(), rows.end(), 0);
+    SKEP_ASSIGN_OR_RETURN(const auto one, ToBatch(chunk, i, {columns[i]}, rows));
+    arrays.back() = one->column_data(0);
+  }
+  return arrow::RecordBatch::Make(schema, static_cast<int64_t>(chunk.size), std::move(arrays));
 }
 
 }  // namespace skep::sql

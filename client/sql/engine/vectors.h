@@ -53,6 +53,9 @@ class VectorReader {
   void Load(idx_t row, Scalar* value) const;
   // Returns false, and leaves `builder` unusable, if the value is outside the range of its type.
   bool AppendTo(idx_t row, format::ColumnBuilder& builder) const;
+  // The same for `size` rows at once. Returns null if they need AppendTo.
+  std::shared_ptr<arrow::ArrayData> ToArray(idx_t size,
+                                            const std::shared_ptr<arrow::DataType>& type) const;
 
  private:
   double Real(idx_t row) const;
