@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/synchronization/mutex.h>
+
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/terminal.h"
 #include "client/cli/tool.h"
@@ -77,6 +79,8 @@ int main(int argc, char** argv) {
   setenv("GRPC_VERBOSITY", "NONE", 0);  // its errors reach the user as statuses
   skep::SetLibraryVariables();
   TuneMemory();
+  // Debian builds Abseil with this check, which walks a graph at every lock.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   std::ios::sync_with_stdio(false);
   skep::ConfigureLogging({.level = skep::LogLevel::kError}).IgnoreError();
   skep::SystemClock clock;

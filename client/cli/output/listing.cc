@@ -14,7 +14,6 @@
 #include "storage/base/text.h"
 #include "storage/base/utf8.h"
 #include "storage/model/errors.h"
-#include "storage/model/quote.h"
 
 namespace skep::cli {
 namespace {
@@ -58,8 +57,6 @@ absl::StatusOr<std::vector<size_t>> Chosen(const Listing& listing,
 
 // Numbers by value and before text, text by bytes.
 bool CellLess(const std::string& a, const std::string& b) {
-  if (a == kNullCell || b == kNullCell)
-    return CellLess(a == kNullCell ? "" : a, b == kNullCell ? "" : b);
   std::optional<double> x = ParseDouble(a);
   std::optional<double> y = ParseDouble(b);
   if (x.has_value() && y.has_value()) return *x < *y;
@@ -81,62 +78,6 @@ absl::Status Sort(Listing& listing, std::string_view by) {
   for (const size_t row : order) sorted.push_back(std::move(listing.rows[row]));
   listing.rows = std::move(sorted);
   return absl::OkStatus();
-}
-
-bool IsBlankOrControl(unsigned char c) { return c <= ' '; }
-
-// Whether a function's name ends `text`. Prose has a blank before a parenthesis, so there it takes
-// a leading = or a function that reaches outside the spreadsheet.
-bool EndsWithFunction(std::string_view text) {
-  constexpr std::string_view kOutward[] = {"dde",
-                                           "hyperlink",
-                                           "image",
-                                           "importdata",
-                                           "importfeed",
-                                           "importhtml",
-                                           "importrange",
-                                           "importxml",
-                                           "rtd",
-                                           "webservice"};
-  const auto is_letter = [](unsigned char c) { return c > 127 || absl::ascii_isalpha(c); };
-  const auto last = std::find_if_not(text.rbegin(), text.rend(), IsBlankOrControl);
-  const auto first = std::find_if_not(
-      last, text.rend(), [&](char c) { return is_letter(c) || absl::ascii_isdigit(c); });
-  const std::string_view name(first.base(), last.base());
-  return std::ranges::any_of(name, is_letter) &&
-         (last == text.rbegin() || text[0] == '=' ||
-          std::ranges::count(kOutward, AsciiLower(name)) > 0);
-}
-
-// Whether it is a formula with a call, or with a DDE link: program|topic!item.
-bool IsActiveFormula(std::string_view text) {
-  while (!text.empty() && IsBlankOrControl(text[0])) text.remove_prefix(1);
-  if (text.empty() || std::string_view("=+-@").find(text[0]) == text.npos) return false;
-  if (text.find('(') == text.npos && text.find('|') == text.npos) return false;
-  const size_t item = text.rfind('!', text.size() - 2);
-  for (size_t i = 1; i < text.size(); ++i) {
-    if (text[i] == '(' && EndsWithFunction(text.substr(0, i))) return true;
-    if (text[i] != '|' || item == text.npos || item < i) continue;
-    const std::string_view topic = TrimBlanks(text.substr(i + 1, item - i));
-    const size_t end = topic.find_first_of(" |!'\"");
-    if (text[0] == '=' || (topic[end] != ' ' && topic[end] != '|')) return true;
-  }
-  return false;
-}
-
-// A spreadsheet would evaluate it, also within quotes.
-bool LooksLikeFormula(const std::string& text) {
-  return (text.size() > 1 && text.find_first_of("=+-@\t\r") == 0 && !ParseDouble(text)) ||
-         IsActiveFormula(text);
-}
-
-absl::Status FormulaError(const std::string& place, std::string_view text) {
-  return MakeError(
-      ErrorReason::kValueOutOfRange,
-      fmt::format("{}: a spreadsheet would run \"{}\" as a formula; give --escape-formulas to put "
-                  "a ' before it, or --keep-formulas to print it unchanged",
-                  place,
-                  Quoted(text, 60)));
 }
 
 using Lines = std::vector<std::vector<std::string>>;
@@ -171,48 +112,36 @@ absl::StatusOr<std::string> Render(const Listing& listing,
   const Listing& sorted = copy ? *copy : listing;
   SKEP_ASSIGN_OR_RETURN(std::vector<size_t> chosen, Chosen(listing, global, output));
   const bool separated = output == Output::kCsv || output == Output::kTsv;
-  const bool escapes = separated && global.escape_formulas;
-  const bool refuses = output == Output::kCsv && !escapes && !global.keep_formulas;
   const bool headers =
       !global.no_headers && output != Output::kName && (separated || !sorted.rows.empty());
 
-  Lines lines;
+  Lines lines(headers ? 1 : 0);
   std::vector<bool> right;
-  if (headers) lines.emplace_back();
+  std::vector<std::string> titles;
   for (size_t column : chosen) {
     right.push_back(listing.columns[column].right);
-    if (!headers) continue;
-    const std::string& title = listing.columns[column].title;
-    if (refuses && IsActiveFormula(title))
-      return FormulaError(fmt::format("the name of column {}", right.size()), title);
-    lines[0].push_back(separated ? AsciiLower(title) : title);
-    if (escapes && LooksLikeFormula(title)) lines[0].back().insert(0, 1, '\'');
+    titles.push_back(listing.columns[column].title);
   }
-  int64_t number = listing.rows_before;
+  if (headers) lines[0] = titles;
   for (const auto& row : sorted.rows) {
     lines.emplace_back();
-    ++number;
     for (size_t column : chosen) {
-      if (refuses && IsActiveFormula(row[column])) {
-        return FormulaError(fmt::format("row {}, column `{}`",
-                                        number,
-                                        Printable(AsciiLower(listing.columns[column].title))),
-                            row[column]);
-      }
       // A name goes to other commands, but must stay on its line.
       const bool exact = separated || (output == Output::kName &&
                                        std::ranges::none_of(row[column], absl::ascii_iscntrl));
       lines.back().push_back(exact ? row[column] : Printable(row[column]));
-      if (escapes && LooksLikeFormula(row[column])) lines.back().back().insert(0, 1, '\'');
     }
   }
   if (!separated) return Aligned(lines, right);
-  const SeparatedForm form{.tabs = output == Output::kTsv,
-                           .has_nulls = listing.has_nulls,
-                           .null_text = global.null_text,
-                           .first_is_typed = !chosen.empty() && listing.columns[chosen[0]].typed};
+  const SeparatedForm form = SeparatedFormOf(global, output, std::move(titles));
   std::string text;
-  for (const auto& line : lines) AppendSeparatedLine(line, form, &text);
+  int64_t number = headers ? 0 : 1;
+  for (const auto& line : lines) {
+    std::vector<std::string_view> cells(line.begin(), line.end());
+    SKEP_RETURN_IF_ERROR(number == 0 ? AppendSeparatedHeader(form, &text)
+                                     : AppendSeparatedLine(cells, number, form, &text));
+    ++number;
+  }
   return text;
 }
 

@@ -15,7 +15,6 @@ struct Listing {
     std::string title;
     bool wide = false;   // shown with -o wide, csv and tsv, or when asked for by --columns
     bool right = false;  // numbers
-    bool typed = false;  // known to hold no empty string
   };
   std::vector<Column> columns;
   std::vector<std::vector<std::string>> rows;
@@ -23,9 +22,7 @@ struct Listing {
   // and sizes as programs get them. Empty: the cells.
   std::vector<std::vector<std::string>> sort_keys;
   bool keep_empty_columns = false;
-  int64_t rows_before = 0;      // that were printed in earlier listings
-  bool has_nulls = false;       // for csv and tsv: as kNullCell, so an empty cell is a string
-  size_t name_column = 0;       // what -o name prints
+  size_t name_column = 0;  // what -o name prints
 };
 
 // The listing as text for table, wide, csv, tsv or name, with --columns, --sort and --no-headers of

@@ -2,20 +2,20 @@
 
 #include <utility>
 
-#include <arrow/array/array_decimal.h>
 #include <arrow/record_batch.h>
-#include <arrow/util/decimal.h>
+#include <arrow/util/byte_size.h>
 #include <fmt/format.h>
 
-#include "client/cli/output/reply.h"
-#include "client/cli/output/separated.h"
-#include "client/sql/translate/decimals.h"
+#include "client/cli/output/column_text.h"
+#include "client/table/row_json.h"
 #include "storage/base/counted.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/task_runner.h"
 #include "storage/base/text.h"
+#include "storage/base/transformed.h"
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/format/value_text.h"
-#include "storage/format/vocabulary.h"
 #include "storage/model/errors.h"
 #include "storage/model/table.h"
 
@@ -24,19 +24,8 @@ namespace {
 
 // Widths of a table are taken from this many rows; later ones are laid out in groups of their own.
 constexpr size_t kRowsLaidOutTogether = 1'000;
-
-// Text without its quotes, everything else as JSON writes it.
-std::string Unquoted(const std::string& json) {
-  if (json.empty() || json[0] != '"') return json;
-  if (json.find('\\') == std::string::npos) return json.substr(1, json.size() - 2);
-  Json value = Json::parse(json, nullptr, /*allow_exceptions=*/false);
-  return value.is_string() ? value.get<std::string>() : json;
-}
-
-std::string QuotedDecimal(const arrow::Array& array, int64_t row, int32_t scale) {
-  const arrow::Decimal128 value(static_cast<const arrow::Decimal128Array&>(array).GetValue(row));
-  return '"' + sql::DecimalText(sql::FromDecimal128(value), scale) + '"';
-}
+constexpr int64_t kRowsPerPart = 1'024;
+constexpr int64_t kBytesPrintedTogether = 1 << 20;
 
 class StreamAsFile final : public fs::WritableFile {
  public:
@@ -60,59 +49,17 @@ class StreamAsFile final : public fs::WritableFile {
 
 RowPrinter::RowPrinter(Run& run, bool row_ids, Output output)
     : run_(run), out_(run.io().out), row_ids_(row_ids), output_(output) {
-  layout_.no_headers = run.global().no_headers || output == Output::kHive;
-  layout_.escape_formulas = run.global().escape_formulas;
-  layout_.keep_formulas = run.global().keep_formulas;
-  layout_.null_text = run.global().null_text;
-  listing_.has_nulls = !run.global().empty_as_null;
+  layout_.no_headers = run.global().no_headers;
   listing_.keep_empty_columns = !row_ids;
 }
 
 client::RowSink RowPrinter::Sink() {
-  if (output_ == Output::kParquet) {
-    return {.start = [this](const std::vector<Column>& columns) { return Start(columns); },
-            .batch = [this](const arrow::RecordBatch& batch) { return Print(batch, {}); }};
-  }
-  return {[this](const std::vector<std::string>& columns) { return Header(columns); },
-          [this](const client::TextRow& row) { return PrintRow(row); }};
+  all_places_ = false;
+  return {std::bind_front(&RowPrinter::Start, this), std::bind_front(&RowPrinter::Add, this)};
 }
 
 absl::Status RowPrinter::Start(const std::vector<Column>& columns) {
-  SKEP_RETURN_IF_ERROR(Header(NamesOfColumns(columns)));
-  if (output_ != Output::kParquet) return absl::OkStatus();
-  for (const std::string& name : columns_) {
-    if (std::ranges::count(columns_, name) == 1) continue;
-    return MakeError(ErrorReason::kInvalidRequest,
-                     "several columns are named " + Printable(name) + "; rename them with AS");
-  }
-  SKEP_ASSIGN_OR_RETURN(
-      parquet_,
-      format::CreateParquetExport(std::make_unique<StreamAsFile>(out_), "the output", columns));
-  return absl::OkStatus();
-}
-
-absl::Status RowPrinter::Print(const arrow::RecordBatch& batch,
-                               const std::vector<Column>& columns) {
-  if (parquet_ != nullptr) return parquet_->Append(batch.Slice(0));
-  const auto& arrays = batch.columns();
-  client::TextRow text{.values = std::vector<std::string>(columns.size()), .columns = columns};
-  for (int64_t row = 0; row < batch.num_rows(); ++row) {
-    for (size_t i = 0; i < columns.size(); ++i) {
-      const HiveType& type = columns[i].type;
-      text.values[i].clear();
-      if (type.kind == TypeKind::kDecimal && arrays[i]->IsValid(row)) {
-        text.values[i] = QuotedDecimal(*arrays[i], row, type.scale);
-      } else {
-        format::AppendJson(*arrays[i], row, type, &text.values[i]);
-      }
-    }
-    SKEP_RETURN_IF_ERROR(PrintRow(text));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {
-  const std::optional<std::string>& marker = layout_.null_text;
+  const std::optional<std::string>& marker = run_.global().null_text;
   if (marker && output_ != Output::kCsv && (output_ != Output::kTsv || marker != kNullEscape)) {
     return MakeError(ErrorReason::kInvalidRequest,
                      R"(--null applies only to -o csv, and as '\N' to -o tsv)");
@@ -123,60 +70,121 @@ absl::Status RowPrinter::Header(const std::vector<std::string>& columns) {
     listing_.columns = {
         {"partition"}, {"writeid", false, true}, {"bucket", false, true}, {"rowid", false, true}};
   }
-  for (const std::string& column : columns) listing_.columns.push_back({column});
+  for (const Column& column : columns) listing_.columns.push_back({column.name});
+  form_ = SeparatedFormOf(
+      run_.global(), output_, Transformed(listing_.columns, &Listing::Column::title));
+  form_.has_nulls = !run_.global().empty_as_null;
+  form_.first_is_typed = !row_ids_ && !columns.empty() &&
+                         !format::IsCharacterType(columns[0].type) &&
+                         columns[0].type.kind != TypeKind::kBinary;
   if (output_ == Output::kJson) out_ << "[";
+  if (output_ != Output::kParquet) return absl::OkStatus();
+  for (const Column& column : columns) {
+    if (std::ranges::count(columns, column.name, &Column::name) == 1) continue;
+    return MakeError(
+        ErrorReason::kInvalidRequest,
+        "several columns are named " + Printable(column.name) + "; rename them with AS");
+  }
+  SKEP_ASSIGN_OR_RETURN(
+      parquet_,
+      format::CreateParquetExport(std::make_unique<StreamAsFile>(out_), "the output", columns));
   return absl::OkStatus();
 }
 
-absl::Status RowPrinter::PrintRow(const client::TextRow& row) {
-  ++rows_;
+absl::Status RowPrinter::Print(const arrow::RecordBatch& batch) {
+  return Add({batch.Slice(0)}, "");
+}
+
+absl::Status RowPrinter::Add(table::ScanBatch batch, const std::string& partition) {
+  if (parquet_ != nullptr) return parquet_->Append(batch.rows);
+  const auto shared = std::make_shared<const table::ScanBatch>(std::move(batch));
+  const int64_t length = shared->rows->num_rows();
+  for (int64_t begin = 0; begin < length; begin += kRowsPerPart)
+    parts_.push_back(
+        {shared, partition, begin, std::min(begin + kRowsPerPart, length), rows_ + begin});
+  rows_ += length;
+  waiting_bytes_ += length + arrow::util::TotalBufferSize(*shared->rows);
+  return waiting_bytes_ < kBytesPrintedTogether ? absl::OkStatus() : Flush();
+}
+
+void RowPrinter::AppendJson(const Part& part, std::string* out) const {
+  const table::ScanBatch& batch = *part.batch;
+  std::vector<std::pair<std::string, ColumnText>> fields;
+  for (int i = 0; i < std::ssize(columns_); ++i) {
+    std::string key = i > 0 ? "," : "";
+    client::AppendJsonString(columns_[i].name, &key);
+    fields.emplace_back(key + ':',
+                        ColumnText(batch.rows->column(i), columns_[i].type, all_places_));
+  }
+  for (int64_t row = part.begin; row < part.end; ++row) {
+    if (output_ == Output::kJson) *out += part.rows_before > 0 || row > part.begin ? ",\n " : "\n ";
+    if (row_ids_)
+      *out += client::RowIdPrefix(
+          part.partition, batch.write_id[row], batch.bucket[row], batch.row_id[row]);
+    *out += '{';
+    for (auto& [key, values] : fields) values.AppendJson(row, &(*out += key));
+    *out += '}';
+    if (row_ids_) *out += '}';
+    if (output_ == Output::kJsonl) *out += '\n';
+  }
+}
+
+// `visit` gets the cells and the number of each row.
+absl::Status RowPrinter::ForEachLine(
+    const Part& part,
+    absl::FunctionRef<absl::Status(std::span<const std::string_view>, int64_t)> visit) const {
+  const table::ScanBatch& batch = *part.batch;
+  std::vector<ColumnText> values;
+  for (int i = 0; i < std::ssize(columns_); ++i)
+    values.emplace_back(batch.rows->column(i), columns_[i].type, all_places_);
+  const std::string_view null = !is_separated() ? "NULL" : form_.has_nulls ? kNullCell : "";
+  // Quotes or an escape set these two apart from a value.
+  const std::optional<std::string>& marker = form_.null_text;
+  const bool checks_marker = marker && !marker->empty() && marker != kNullEscape;
+  std::vector<std::string> ids;
+  std::vector<std::string_view> cells;
+  for (int64_t row = part.begin; row < part.end; ++row) {
+    const int64_t number = part.rows_before + row - part.begin + 1;
+    if (row_ids_)
+      ids = {part.partition,
+             std::to_string(batch.write_id[row]),
+             std::to_string(batch.bucket[row]),
+             std::to_string(batch.row_id[row])};
+    cells.assign(ids.begin(), ids.end());
+    for (size_t i = 0; i < values.size(); ++i) {
+      const bool is_null = values[i].IsNull(row);
+      cells.push_back(is_null ? null : values[i].At(row));
+      if (!checks_marker || is_null || cells.back() != marker) continue;
+      return MakeError(ErrorReason::kValueOutOfRange,
+                       fmt::format("row {}, column `{}`: the value \"{}\" would read back as NULL; "
+                                   "give --null another text",
+                                   number,
+                                   columns_[i].name,
+                                   Printable(*marker)));
+    }
+    SKEP_RETURN_IF_ERROR(visit(cells, number));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowPrinter::Format(const Part& part, std::string* out) const {
   if (output_ == Output::kJson || output_ == Output::kJsonl) {
-    const std::string line =
-        row_ids_ ? client::JsonLineWithRowId(columns_, row) : client::JsonLine(columns_, row);
-    if (output_ == Output::kJson) out_ << (rows_ > 1 ? ",\n " : "\n ");
-    out_ << line;
-    if (output_ == Output::kJsonl) out_ << "\n";
-    return CheckWritten();
+    AppendJson(part, out);
+    return absl::OkStatus();
   }
-  std::vector<std::string> cells;
-  if (row_ids_) {
-    cells = {row.partition,
-             std::to_string(row.write_id),
-             std::to_string(row.bucket),
-             std::to_string(row.row_id)};
-  }
-  const bool separated = output_ == Output::kCsv || output_ == Output::kTsv;
-  const std::optional<std::string>& marker = layout_.null_text;
-  const std::string null(!separated ? "NULL" : listing_.has_nulls ? kNullCell : "");
-  for (size_t i = 0; rows_ == 1 && !row_ids_ && i < row.columns.size(); ++i) {
-    const HiveType& type = row.columns[i].type;
-    listing_.columns[i].typed = !format::IsCharacterType(type) && type.kind != TypeKind::kBinary;
-  }
-  for (size_t i = 0; i < row.values.size(); ++i) {
-    const bool is_null = row.values[i] == "null";
-    cells.push_back(is_null ? null : Unquoted(row.values[i]));
-    // Quotes or an escape set these two apart from the marker.
-    if (is_null || cells.back() != marker || marker->empty() || marker == kNullEscape) continue;
-    return MakeError(ErrorReason::kValueOutOfRange,
-                     fmt::format("row {}, column `{}`: the value \"{}\" would read back as NULL; "
-                                 "give --null another text",
-                                 rows_,
-                                 columns_[i],
-                                 Printable(*marker)));
-  }
-  if (output_ == Output::kHive) {
-    out_ << JoinText(cells, "\t") << "\n";
-    return CheckWritten();
-  }
-  listing_.rows.push_back(std::move(cells));
-  if (listing_.rows.size() >= kRowsLaidOutTogether) SKEP_RETURN_IF_ERROR(Flush());
-  return CheckWritten();
+  return ForEachLine(part, [&](std::span<const std::string_view> cells, int64_t number) {
+    if (is_separated()) return AppendSeparatedLine(cells, number, form_, out);
+    for (size_t i = 0; i < cells.size(); ++i) (*out += i > 0 ? "\t" : "") += cells[i];
+    *out += '\n';
+    return absl::OkStatus();
+  });
 }
 
 absl::Status RowPrinter::End() {
   if (parquet_ != nullptr) return parquet_->Close();
+  SKEP_RETURN_IF_ERROR(Flush());
   if (output_ == Output::kJson) out_ << (rows_ > 0 ? "\n]\n" : "]\n");
-  if (output_ != Output::kJson && output_ != Output::kJsonl) SKEP_RETURN_IF_ERROR(Flush());
+  if (is_aligned()) SKEP_RETURN_IF_ERROR(FlushTable());
   if (output_ == Output::kTable || output_ == Output::kWide) {
     const int64_t limit = run_.global().limit;
     run_.Say(Counted(rows_, "row") + (limit > 0 && rows_ == limit ? " (--limit)" : ""));
@@ -185,10 +193,41 @@ absl::Status RowPrinter::End() {
 }
 
 absl::Status RowPrinter::Flush() {
+  const std::vector<Part> parts = std::exchange(parts_, {});
+  waiting_bytes_ = 0;
+  if (is_aligned()) {
+    for (const Part& part : parts) {
+      SKEP_RETURN_IF_ERROR(
+          ForEachLine(part, [this](std::span<const std::string_view> cells, int64_t) {
+            listing_.rows.emplace_back(cells.begin(), cells.end());
+            return listing_.rows.size() < kRowsLaidOutTogether ? absl::OkStatus() : FlushTable();
+          }));
+    }
+    return CheckWritten();
+  }
+  std::string header;
+  if (is_separated() && !std::exchange(layout_.no_headers, true))
+    SKEP_RETURN_IF_ERROR(AppendSeparatedHeader(form_, &header));
+  texts_.resize(parts.size());
+  static const ParallelLimit limit{.threads = std::min<size_t>(AvailableCores(), 4),
+                                   .min_count = 4};
+  SKEP_RETURN_IF_ERROR(ParallelFor(limit, parts.size(), [&](size_t i) {
+    // Neighbouring strings share a cache line.
+    std::string text = std::move(texts_[i]);
+    text.clear();
+    absl::Status status = Format(parts[i], &text);
+    texts_[i] = std::move(text);
+    return status;
+  }));
+  out_ << header;
+  for (const std::string& text : texts_) out_ << text;
+  return CheckWritten();
+}
+
+absl::Status RowPrinter::FlushTable() {
   SKEP_ASSIGN_OR_RETURN(std::string text, Render(listing_, layout_, output_));
   out_ << text;
   listing_.rows.clear();
-  listing_.rows_before = rows_;
   layout_.no_headers = true;
   return absl::OkStatus();
 }

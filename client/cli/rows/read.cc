@@ -67,7 +67,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options) {
 
 absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
-  client::ReadRowsOptions rows;
+  client::ReadRowsOptions rows{.needs_row_ids = options.row_ids};
   rows.partition = resource.partition;
   rows.warn = run.NewWarnings();
   rows.columns = run.global().columns;

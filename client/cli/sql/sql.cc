@@ -246,7 +246,7 @@ class SqlShell {
       return result->activity ? absl::OkStatus() : printer.Start(header.columns);
     };
     const auto print = [&](const arrow::RecordBatch& batch) {
-      return result->activity ? absl::OkStatus() : printer.Print(batch, result->columns);
+      return result->activity ? absl::OkStatus() : printer.Print(batch);
     };
     watcher_.emplace(run_, *connection_, at_prompt_);
     const absl::StatusOr<std::string> message = connection_->Execute(statement, {begin, print});

@@ -72,15 +72,17 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
     return [orders](Statement& statement) { return statement.Insert(*Batch(orders)); };
   }
 
-  // Calls `visit` with each committed row and its order's id.
+  // Calls `visit` with the row id and the order's id of each committed row.
   absl::Status Scan(fs::FileSystem& fs,
-                    const std::function<void(const client::TextRow&, int64_t)>& visit) {
-    const auto header = [](const std::vector<std::string>&) { return absl::OkStatus(); };
-    const auto row = [&](const client::TextRow& one) {
-      visit(one, std::stoll(one.values[0]));
+                    const std::function<void(const client::RowIds&, int64_t)>& visit) {
+    const auto start = [](const auto&) { return absl::OkStatus(); };
+    const auto add = [&](const table::ScanBatch& batch, const std::string&) {
+      const auto ids = std::static_pointer_cast<arrow::Int64Array>(batch.rows->column(0));
+      for (int64_t i = 0; i < ids->length(); ++i)
+        visit({{batch.write_id[i]}, {batch.bucket[i]}, {batch.row_id[i]}}, ids->Value(i));
       return absl::OkStatus();
     };
-    return client::ReadRows(txn_, fs, kOrders, {}, {.header = header, .row = row});
+    return client::ReadRows(txn_, fs, kOrders, {.needs_row_ids = true}, {start, add});
   }
 
   void ExpectOrders(const Ids& expected) {
@@ -109,8 +111,8 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
   // Replaces order 1 by order 11, or deletes it. The scan that finds it can fail too.
   absl::Status ChangeFirstOrder(fs::FileSystem& fs, WriteKind kind) {
     client::RowIds found;
-    SKEP_RETURN_IF_ERROR(Scan(fs, [&](const client::TextRow& row, int64_t id) {
-      if (id == 1) found = {{row.write_id}, {row.bucket}, {row.row_id}};
+    SKEP_RETURN_IF_ERROR(Scan(fs, [&](const client::RowIds& row, int64_t id) {
+      if (id == 1) found = row;
     }));
     return Write(fs, kind, [&](Statement& statement) {
       if (kind == WriteKind::kDelete) return statement.Delete(kPartition, found);

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "client/table/read_rows.h"
+#include "client/table/row_json.h"
 #include "client/table/statement.h"
 #include "storage/fs/posix/posix_file_system.h"
 #include "tests/client/table/fake_transaction.h"
@@ -84,26 +85,26 @@ class OrdersTest : public ::testing::Test {
   }
 
   // Lines of `read -o jsonl`, with row ids where asked for.
-  absl::StatusOr<std::vector<std::string>> Read(const client::ReadRowsOptions& options = {},
+  absl::StatusOr<std::vector<std::string>> Read(client::ReadRowsOptions options = {},
                                                 bool row_ids = false) {
     std::vector<std::string> lines;
-    std::vector<std::string> columns;
-    const absl::Status status =
-        client::ReadRows(txn_,
-                         fs_,
-                         kOrders,
-                         options,
-                         {.header =
-                              [&](const std::vector<std::string>& names) {
-                                columns = names;
-                                return absl::OkStatus();
-                              },
-                          .row =
-                              [&](const client::TextRow& row) {
-                                lines.push_back(row_ids ? client::JsonLineWithRowId(columns, row)
-                                                        : client::JsonLine(columns, row));
-                                return absl::OkStatus();
-                              }});
+    std::vector<Column> columns;
+    const auto start = [&](const std::vector<Column>& given) {
+      columns = given;
+      return absl::OkStatus();
+    };
+    const auto add = [&](const table::ScanBatch& batch, const std::string& partition) {
+      for (int64_t row = 0; row < batch.rows->num_rows(); ++row) {
+        if (row_ids) {
+          client::AppendIdentifiedRow(batch, columns, partition, row, &lines.emplace_back());
+        } else {
+          client::AppendRowObject(*batch.rows, columns, row, &lines.emplace_back());
+        }
+      }
+      return absl::OkStatus();
+    };
+    options.needs_row_ids = row_ids;
+    const absl::Status status = client::ReadRows(txn_, fs_, kOrders, options, {start, add});
     if (!status.ok()) return status;
     return lines;
   }

@@ -163,18 +163,14 @@ TEST_F(ReadRowsTest, RefusesFilesOfAnotherKindOfTable) {
 }
 
 TEST_F(ReadRowsTest, AnErrorOfTheSinkEndsTheRead) {
-  int rows = 0;
+  int batches = 0;
   const absl::Status stop = absl::CancelledError("the pipe is closed");
-  EXPECT_EQ(
-      client::ReadRows(
-          txn_,
-          fs_,
-          kOrders,
-          {},
-          {.header = [](const auto&) { return absl::OkStatus(); },
-           .row = [&](const client::TextRow&) { return ++rows == 2 ? stop : absl::OkStatus(); }}),
-      stop);
-  EXPECT_EQ(rows, 2);
+  const auto start = [](const auto&) { return absl::OkStatus(); };
+  const auto add = [&](const auto&, const auto&) {
+    return ++batches == 2 ? stop : absl::OkStatus();
+  };
+  EXPECT_EQ(client::ReadRows(txn_, fs_, kOrders, {}, {start, add}), stop);
+  EXPECT_EQ(batches, 2);
 }
 
 TEST_F(ReadRowsTest, JudgesVisibilityTransactionsByTheTablesAdoptedBound) {
