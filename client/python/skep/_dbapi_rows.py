@@ -1,8 +1,8 @@
-"""The parameters of many plain INSERTs as one Arrow batch, which is written without SQL."""
+"""Python values to and from Arrow, a column at a time: the parameters of many plain INSERTs, and results."""
 
 import datetime
 import decimal
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from operator import itemgetter
 from typing import Any
 
@@ -51,3 +51,22 @@ def _to_array(values: list[Any], kind: str) -> pa.Array:
     if float in types and pc.any(pc.is_nan(array)).as_py():
         raise ValueError("NaN")
     return array
+
+
+def to_python(values: pa.ChunkedArray) -> list[Any]:
+    """Returns what `to_pylist` does. For dates, times and decimals, the way through text is several times faster."""
+    kind = values.type
+    parse: Callable[[str], object]
+    if pa.types.is_decimal(kind):
+        parse = decimal.Decimal
+    elif pa.types.is_date32(kind):
+        parse = datetime.date.fromisoformat
+    elif kind == pa.timestamp("us"):
+        parse = datetime.datetime.fromisoformat
+    elif kind == pa.timestamp("us", "UTC"):
+        zone = pa.scalar(0, kind).as_py().tzinfo
+        return [time and time.replace(tzinfo=zone) for time in to_python(values.cast(pa.timestamp("us")))]
+    else:
+        return list(values.to_pylist())
+    texts = values.cast(pa.string()).to_pylist()
+    return [text and parse(text) for text in texts] if values.null_count else list(map(parse, texts))

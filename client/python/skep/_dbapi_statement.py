@@ -34,6 +34,7 @@ class Statement:
     """The text of one statement.
 
     Attributes:
+        code: The text with its quotes and comments emptied, but of the same length.
         keyword: The first word, in upper case.
         may_write: True for every statement that changes rows, and for a few queries that look like one.
         is_query: It begins as a query does.
@@ -44,26 +45,26 @@ class Statement:
         if not isinstance(text, str):
             raise invalid(f"give the statement as a string, not {type(text).__name__}", field="statement")
         self.text = text
-        self._code = _QUOTE_OR_COMMENT.sub(_blank, text)
-        start = re.match(r"[\s;(\ufeff]*([A-Za-z]++)(?!\$)", self._code)
+        self.code = _QUOTE_OR_COMMENT.sub(_blank, text)
+        start = re.match(r"[\s;(\ufeff]*([A-Za-z]++)(?!\$)", self.code)
         if start is None:
             raise invalid("the statement must begin with a keyword, such as SELECT", field="statement")
         self.keyword = start[1].upper()
         self.is_query = self.keyword in ("SELECT", "WITH", "FROM", "VALUES")
         if self.keyword in ("WITH", "FROM"):
-            self.may_write = "${" in text or bool(re.search(r"(?i)\b(INSERT|UPDATE|DELETE|MERGE)\b", self._code))
+            self.may_write = "${" in text or bool(re.search(r"(?i)\b(INSERT|UPDATE|DELETE|MERGE)\b", self.code))
         else:
             self.may_write = self.keyword in ("INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "LOAD")
-        self.ends_transaction = bool(re.fullmatch(r"(?i)\s*(COMMIT|ROLLBACK)(\s+(WORK|TRANSACTION))?[\s;]*", self._code))
+        self.ends_transaction = bool(re.fullmatch(r"(?i)\s*(COMMIT|ROLLBACK)(\s+(WORK|TRANSACTION))?[\s;]*", self.code))
 
     def plain_insert(self) -> tuple[str, list[str] | None, int] | None:
         """For an INSERT of one row of nothing but placeholders: its table, its list of columns, and the row's length."""
-        match = _PLAIN_INSERT.fullmatch(self._code)
+        match = _PLAIN_INSERT.fullmatch(self.code)
         if match is None or "${" in self.text:
             return None
         table, listed = (self.text[slice(*match.span(part))] for part in ("table", "columns"))
         columns = [name.strip().strip("`").lower() for name in listed.split(",")] if listed else None
-        return table, columns, self._code.count("?")
+        return table, columns, self.code.count("?")
 
     def for_each(self, parameter_sets: Iterable[Sequence[object]], first: int = 1) -> Iterator[tuple[str, pa.RecordBatch]]:
         """Yields statements with their parameters that together do what this one does for each set.
@@ -73,10 +74,10 @@ class Statement:
         """
         span = self._row_span()
         if span is None:
-            yield from ((self.text, values) for values in _converted(parameter_sets, first))
+            yield from ((self.text, values) for values in converted(parameter_sets, first))
             return
         start, end = span
-        head, row, width = self.text[:start], self.text[start:end], self._code.count("?")
+        head, row, width = self.text[:start], self.text[start:end], self.code.count("?")
 
         def joined(batch: list[pa.RecordBatch]) -> tuple[str, pa.RecordBatch]:
             columns = [column for values in batch for column in values.columns]
@@ -84,7 +85,7 @@ class Statement:
 
         batch: list[pa.RecordBatch] = []
         size = 0
-        for values in _converted(parameter_sets, first, width):
+        for values in converted(parameter_sets, first, width):
             if batch and (len(batch) * len(row) >= _BATCH_CHARACTERS or size >= _BATCH_VALUE_BYTES):
                 yield joined(batch)
                 batch, size = [], 0
@@ -95,8 +96,8 @@ class Statement:
 
     def _row_span(self) -> tuple[int, int] | None:
         """Finds the only row of an INSERT INTO ... VALUES, if that has all the placeholders and reads no table."""
-        match = _INSERT_VALUES.fullmatch(self._code)
-        if match is None or "${" in self.text or re.search(r"(?i)\b(SELECT|FROM)\b", self._code):
+        match = _INSERT_VALUES.fullmatch(self.code)
+        if match is None or "${" in self.text or re.search(r"(?i)\b(SELECT|FROM)\b", self.code):
             return None
         depth = 0
         for character in match["row"][:-1]:
@@ -112,7 +113,7 @@ def _blank(match: re.Match[str]) -> str:
     return text[0] + "_" * (len(text) - 2) + text[-1] if match["quote"] else " " * len(text)
 
 
-def _converted(parameter_sets: Iterable[Sequence[object]], first: int, width: int | None = None) -> Iterator[pa.RecordBatch]:
+def converted(parameter_sets: Iterable[Sequence[object]], first: int, width: int | None = None) -> Iterator[pa.RecordBatch]:
     for number, parameters in enumerate(parameter_sets, start=first):
         try:
             values = _parameter_row(parameters)

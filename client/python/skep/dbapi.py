@@ -22,7 +22,7 @@ from typing import Any, Literal, NamedTuple, Self, TypeAlias, cast
 
 import pyarrow as pa
 
-from skep import _dbapi_rows, _errors, _hive_types, _native, _session
+from skep import _dbapi_changes, _dbapi_rows, _errors, _hive_types, _native, _session
 from skep._convert import Converter, Data, open_data
 from skep._dbapi_errors import (
     DatabaseError,
@@ -36,7 +36,7 @@ from skep._dbapi_errors import (
     ProgrammingError,
     translate,
 )
-from skep._dbapi_statement import Statement
+from skep._dbapi_statement import Statement, converted
 from skep._interrupt import interruptible
 from skep._rows import TimeUnit, is_nanoseconds
 from skep._sql import SqlResult, SqlWarning, _parameter_row
@@ -82,7 +82,7 @@ Warning = SqlWarning
 Row: TypeAlias = tuple[Any, ...]
 
 _NO_PARAMETERS = _parameter_row(())
-_ROWS_AT_ONCE = 1024  # that a cursor turns into Python objects
+_ROWS_AT_ONCE = 8192  # that a cursor turns into Python objects
 _BULK_ROWS = range(1000, 250_000)  # for which `executemany` writes one Arrow batch
 
 
@@ -352,7 +352,10 @@ class Connection:
             else:
                 yield from (partial(send, *call) for call in statement.for_each(rows, number))
             number += len(rows)
-        yield from (partial(send, *call) for call in statement.for_each(rest))
+        if statement.keyword in ("UPDATE", "DELETE"):
+            yield from (partial(send, *call) for call in _dbapi_changes.merged(statement, converted(rest, 1), self._column_types))
+        else:
+            yield from (partial(send, *call) for call in statement.for_each(rest))
 
     def _to_batch(self, table: str, listed: list[str] | None, width: int, rows: Sequence[object]) -> pa.RecordBatch | None:
         types = self._column_types(table)
@@ -473,8 +476,14 @@ class Cursor:
         """Runs a write for each set of parameters, in one transaction, also with autocommit.
 
         An INSERT INTO whose placeholders are all in one row of VALUES adds thousands of rows with each statement, and so
-        with each delta. It is fastest if the values have their columns' types. Any other write, such as one with a `?` in
-        PARTITION, runs once for each row, and a transaction can write to a table 4,096 times.
+        with each delta. It is fastest if the values have their columns' types.
+
+        An UPDATE or DELETE without subqueries runs for hundreds of rows with each statement if its WHERE consists of simple
+        comparisons joined by AND, and one of them is `column = ?` on an integer, string or date column that it does not set.
+        The result is that of running them in order.
+
+        Any other write, such as one with a `?` in PARTITION, runs once for each row, and a transaction can write to a table
+        4,096 times.
         """
         self._reset()
         self.rowcount = self.connection._execute_many(operation, seq_of_parameters)
@@ -482,6 +491,8 @@ class Cursor:
 
     def fetchone(self) -> Row | None:
         """Returns the next row, or None after the last."""
+        if self._rows and self.connection._state != "closed":
+            return self._rows.popleft()
         rows = self.fetchmany(1)
         return rows[0] if rows else None
 
@@ -497,7 +508,10 @@ class Cursor:
             part = self._rest.slice(0, _ROWS_AT_ONCE)
             self._rows.extend(zip(*map(_to_python, part.column_names, part.columns)))
             self._rest = self._rest.slice(part.num_rows)
-        return [self._rows.popleft() for _ in range(min(size, len(self._rows)))]
+        if size < len(self._rows):
+            return [self._rows.popleft() for _ in range(size)]
+        rows, self._rows = list(self._rows), deque()
+        return rows
 
     def fetchall(self) -> list[Row]:
         """Returns the remaining rows."""
@@ -531,7 +545,7 @@ def _rows_changed(result: SqlResult) -> int:
 
 def _to_python(name: str, values: pa.ChunkedArray) -> list[Any]:
     try:
-        return list(values.to_pylist())
+        return _dbapi_rows.to_python(values)
     except (OverflowError, ValueError) as error:
         message = f"Python cannot hold a value of column {name}: {error}; CAST it to a string"
         raise DataError(message, "VALUE_OUT_OF_RANGE", {"column": name}) from error
