@@ -6,10 +6,13 @@
 #include <set>
 #include <utility>
 
+#include "client/sql/statements/partition_pruning.h"
 #include "client/sql/statements/statistics.h"
+#include "client/table/conditions.h"
 #include "client/table/snapshot_scan.h"
 #include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/fs/caching_file_system.h"
 #include "storage/fs/location.h"
 
@@ -51,13 +54,14 @@ class ScanPlanner {
   absl::Status Open() {
     fs::FileSystem& fs = context_.environment.fs;
     SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(scan_.table));
+    queries_ = TakePartitionQueries(scan_.where);
     if (scan_.changes) {
       const auto time_text = std::bind_front(&Context::LocalTimeText, &context_);
       SKEP_ASSIGN_OR_RETURN(
           scan_.splits,
           client::PlanChanges(
               core, fs, scan_.table, *scan_.changes, {scan_.where, kSplitBytes, time_text}));
-      return absl::OkStatus();
+      return PruneSplits();
     }
     // The files of an external table may change, and those of the past may move.
     if (fs::IsUri(scan_.table.location) && IsTransactional(scan_.table.kind) && !scan_.as_of)
@@ -70,6 +74,7 @@ class ScanPlanner {
                                    scan_.table.name,
                                    {.where = scan_.where, .warn = warn, .as_of = scan_.as_of}));
     if (!scan_.needs_rows) snapshot_.reset();
+    SKEP_RETURN_IF_ERROR(PrunePartitions());
     return scan_.files != nullptr || ReadsCurrentFiles(scan_) ? absl::OkStatus() : ListFiles();
   }
 
@@ -103,6 +108,36 @@ class ScanPlanner {
   }
 
  private:
+  absl::Status PrunePartitions() {
+    // A lookup in one partition does not pay for a second query.
+    if (snapshot_ == nullptr || queries_.empty() ||
+        client::PartitionsNamedBy(scan_.table.schema.partition_columns, scan_.where).size() == 1)
+      return absl::OkStatus();
+    std::vector<StoredPartition>& all = snapshot_->partitions();
+    SKEP_ASSIGN_OR_RETURN(const auto chosen, Choose(Transformed(all, &StoredPartition::name)));
+    std::erase_if(all, [&](const StoredPartition& one) { return !chosen.contains(one.name); });
+    return absl::OkStatus();
+  }
+
+  absl::Status PruneSplits() {
+    std::vector<std::string> names;
+    for (const client::Split& split : scan_.splits) {
+      for (const auto& [name, pieces] : split.partitions) names.push_back(name);
+    }
+    SKEP_ASSIGN_OR_RETURN(const auto chosen, Choose(std::move(names)));
+    const auto is_chosen = [&](const client::Split::Partition& one) {
+      return chosen.contains(one.name);
+    };
+    std::erase_if(scan_.splits, [&](const client::Split& one) {
+      return std::ranges::none_of(one.partitions, is_chosen);
+    });
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::set<std::string>> Choose(std::vector<std::string> names) const {
+    return ChoosePartitions(context_.engine, scan_.table, queries_, std::move(names));
+  }
+
   absl::Status ApplyStatistics() {
     SKEP_ASSIGN_OR_RETURN(const std::optional<Statistics> statistics,
                           LoadStatistics(context_, scan_.table));
@@ -116,6 +151,7 @@ class ScanPlanner {
   Context& context_;
   TableScan& scan_;
   std::unique_ptr<client::SnapshotScan> snapshot_;  // until its files are listed
+  std::vector<std::string> queries_;                // that choose its partitions
   std::vector<std::string> warnings_;
 };
 

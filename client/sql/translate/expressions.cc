@@ -34,6 +34,20 @@ bool CanPushDown(const client::Condition& condition, const TableScan& scan) {
   });
 }
 
+// An outer join puts NULLs in the place of the rows that are left out. If those would pass the
+// test, every partition is needed.
+client::Condition SelectPartitions(const PartitionSource& source,
+                                   const std::string& test,
+                                   const TableScan& scan) {
+  std::string query =
+      fmt::format("SELECT {} FROM {} WHERE {}", IdentifierSql(kRowIdColumns[2]), source.sql, test);
+  if (scan.null_extended) {
+    query += fmt::format(
+        " OR EXISTS (SELECT 1 FROM (SELECT 1) LEFT JOIN {} ON false WHERE {})", source.sql, test);
+  }
+  return {std::string(kPartitionColumn), client::Comparison::kIn, {std::move(query)}};
+}
+
 Value TranslateLiteral(const Site& site, const Expression& literal) {
   Scalar value;
   if (Convert({.text = literal.text}, {TypeKind::kString}, literal.type, &value, TimeZone()) !=
@@ -137,6 +151,11 @@ Value Translator::Translate(const Expression& expression, Scope& scope) {
   if (value.parameters) carriers_.push_back({.parameters = value.parameters});
   value.constant = variables_ == variables;
   value.local = nonlocal_ == nonlocal;
+  const bool reads_only_partition =
+      !value.constant && partition_run_.begin <= variables && partition_run_.end == variables_;
+  value.partitions = reads_only_partition ? partition_run_.source : nullptr;
+  if (value.partitions && value.type.kind == TypeKind::kBoolean)
+    value.selects = {{value.partitions, value.sql}};
   if (!value.type.children.empty())
     value.tables = {tables_read_.begin() + tables, tables_read_.end()};
   if (scope.in_join && scope.volatile_calls > volatile_calls &&
@@ -202,6 +221,10 @@ std::string Translator::TranslateFilter(const Expression& condition,
     if (scan >= first && scan < end && CanPushDown(implied, scans_[scan]))
       scans_[scan].where.push_back(implied);
   }
+  for (const auto& [source, test] : value.selects) {
+    if (source->scan >= first && source->scan < end)
+      scans_[source->scan].where.push_back(SelectPartitions(*source, test, scans_[source->scan]));
+  }
   if (!IsNeverTrue(condition)) return value.sql;
   for (const ScopeColumn& column : scope.columns) {
     const std::optional<ScanCondition>& origin = column.value.origin;
@@ -230,7 +253,9 @@ std::optional<Value> Translator::FindColumn(const Expression& at,
       found = &column;
     }
     if (found == nullptr) continue;
-    ++variables_;
+    if (partition_run_.source != found->value.partitions || partition_run_.end != variables_)
+      partition_run_ = {found->value.partitions, variables_};
+    partition_run_.end = ++variables_;
     if (level != &scope) ++nonlocal_;
     tables_read_.push_back(found->table);
     if (!level->in_aggregate && !level->group_keys.contains(found->value.sql)) {

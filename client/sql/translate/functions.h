@@ -119,7 +119,8 @@ Value ArrayOf(const Site& site, const std::vector<Value>& elements);
 // An output column of a function such as EXPLODE.
 struct GeneratedColumn {
   std::string name;
-  Value list;  // one element for each row
+  Value list;                // one element for each row
+  bool is_only_row = false;  // `list` is the element instead
 };
 inline constexpr std::string_view kGenerators[] = {
     "explode", "inline", "json_tuple", "parse_url_tuple", "posexplode", "stack"};

@@ -25,7 +25,7 @@ std::vector<GeneratedColumn> Tuple(const Call& call) {
           arguments[0], StringLiteral("QUERY"), StringLiteral(part.substr(part.find(':') + 1))};
     const Value value = json ? call.site.Call(call.name, arguments, {kString}, kernels::JsonMember)
                              : call.Other("parse_url", arguments);
-    columns.push_back({fmt::format("c{}", i - 1), ArrayOf(call.site, {value})});
+    columns.push_back({fmt::format("c{}", i - 1), value, /*is_only_row=*/true});
   }
   return columns;
 }

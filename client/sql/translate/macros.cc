@@ -44,10 +44,12 @@ Value Translator::TranslateMacroBody(const Macro& macro,
   const Macros* outer_macros = std::exchange(macros_, &macro.called);
   const int64_t variables = variables_;
   const size_t tables = tables_read_.size();
+  const PartitionRun run = partition_run_;
   Value value = Translate(macro.body, scope);
   // A parameter is no more of a variable than its argument, which has been counted.
   variables_ = variables + static_cast<int64_t>(scope.volatile_calls);
   tables_read_.resize(tables);
+  partition_run_ = run;
   *volatile_calls += scope.volatile_calls;
   macros_ = outer_macros;
   text_ = outer_text;

@@ -182,7 +182,9 @@ Value Compare(const Site& site, const std::string& symbol, const Value& left, co
 Value Connect(const Site& site, const std::string& word, const std::vector<Value>& operands) {
   std::vector<Value> conditions;
   std::vector<ScanCondition> implies;
+  std::map<PartitionSourcePtr, std::vector<std::string>> tests;
   for (const Value& operand : operands) {
+    for (const auto& [source, test] : operand.selects) tests[source].push_back(test);
     if (word == "and" || conditions.empty()) {
       std::ranges::copy(operand.implies, std::back_inserter(implies));
     } else {
@@ -192,6 +194,11 @@ Value Connect(const Site& site, const std::string& word, const std::vector<Value
   }
   Value result = Predicate(ConnectSql(word, conditions));
   result.implies = std::move(implies);
+  for (auto& [source, parts] : tests) {
+    if (word == "or" && parts.size() < operands.size()) continue;
+    result.selects[source] =
+        "(" + JoinInGroups(std::move(parts), " " + word + " ", "coalesce(", ", NULL)") + ")";
+  }
   return result;
 }
 

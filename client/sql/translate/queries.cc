@@ -166,7 +166,10 @@ Relation Translator::TranslateSelect(const Query& query, Scope* outer) {
   }
   // A filter on the result must not remove rows before these have seen them.
   if (relation.grouped || relation.windowed || query.limit) {
-    for (NamedValue& column : relation.columns) column.value.origin.reset();
+    for (NamedValue& column : relation.columns) {
+      column.value.origin.reset();
+      column.value.partitions.reset();
+    }
   }
   return relation;
 }

@@ -83,11 +83,8 @@ Translator::From Translator::TranslateShared(const Source& source) {
   const bool repeatable = std::exchange(unstable_, unstable) == unstable &&
                           budget_.sources() - sources <= kMaxRepeatedSources;
   // A condition on a partition column would spare a use more than sharing does.
-  const auto selects_partitions = [&](const ScopeColumn& column) {
-    const std::optional<ScanCondition>& origin = column.value.origin;
-    return origin && std::ranges::count(scans_[origin->scan].table.schema.partition_columns,
-                                        origin->condition.column,
-                                        &Column::name) > 0;
+  const auto selects_partitions = [](const ScopeColumn& one) {
+    return one.value.partitions != nullptr;
   };
   const bool worth_sharing = !options_.store && source.query && ReducesRows(source) &&
                              std::ranges::none_of(from.columns, selects_partitions);
@@ -140,6 +137,7 @@ Translator::From Translator::ReadShared(const Shared& shared, const Source& sour
   for (ScopeColumn& column : columns) {
     if (source.kind == Source::Kind::kSubquery) column.table = source.alias;
     column.value.origin.reset();
+    column.value.partitions.reset();
     relation.columns.push_back({column.name, column.value});
   }
   return SelectFrom(relation, std::move(columns));

@@ -128,8 +128,13 @@ Translator::From Translator::TranslateScan(const Source& source, const client::T
         {source.alias.empty() ? name.table : source.alias, std::string(column), value, visibility});
     return value;
   };
-  for (const Column& column : scan.columns)
+  const auto partitions = std::make_shared<PartitionSource>(
+      PartitionSource{index, fmt::format("{}(0) {}", kScanFunction, alias)});
+  for (const Column& column : scan.columns) {
     add(column.name, column.type, ScopeColumn::Visibility::kNormal);
+    if (from.columns.size() > table.schema.columns.size())
+      from.columns.back().value.partitions = partitions;
+  }
   constexpr auto kVirtual = ScopeColumn::Visibility::kVirtual;
   if (source.with_file_name &&
       std::ranges::count(scan.columns, kFileNameColumn, &Column::name) == 0) {
@@ -165,16 +170,29 @@ Translator::From Translator::AsSubquery(const Relation& relation, const Source& 
   const std::string alias = NewAlias();
   From from;
   std::vector<std::string> names;
+  std::map<PartitionSourcePtr, std::shared_ptr<PartitionSource>> sources;  // by the inner one
   for (const auto& [name, inner] : relation.columns) {
     const size_t i = names.size();
     names.push_back(fmt::format("c{}", i));
-    const Value value{.sql = alias + "." + names[i],
-                      .type = inner.type,
-                      .untyped = inner.untyped,
-                      .origin = inner.origin,
-                      .parameters = inner.parameters};
+    Value value{.sql = alias + "." + names[i],
+                .type = inner.type,
+                .untyped = inner.untyped,
+                .origin = inner.origin,
+                .parameters = inner.parameters};
+    // A PartitionSource lacks the rows that an outer join adds.
+    if (inner.partitions && !scans_[inner.partitions->scan].null_extended) {
+      auto& outer = sources[inner.partitions];
+      if (!outer)
+        outer = std::make_shared<PartitionSource>(PartitionSource{inner.partitions->scan});
+      outer->sql += fmt::format(", {} AS {}", inner.sql, names[i]);
+      value.partitions = outer;
+    }
     from.columns.push_back(
         {source.alias, source.columns.empty() ? name : source.columns[i], value});
+  }
+  for (const auto& [inner, outer] : sources) {
+    outer->sql = fmt::format(
+        "(SELECT {}{} FROM {}) {}", IdentifierSql(kRowIdColumns[2]), outer->sql, inner->sql, alias);
   }
   from.sql = fmt::format("({}) {}({})", relation.WholeSql(), alias, JoinText(names, ", "));
   return from;
@@ -269,11 +287,12 @@ Translator::From Translator::TranslateLateralView(const Source& view, Scope* out
   }
   for (size_t i = 0; i < generated.size(); ++i) {
     const Value& list = generated[i].list;
-    const Value padded =
-        view.join == JoinKind::kLeft
-            ? Expand("CASE WHEN len({0}) > 0 THEN {0} ELSE [NULL] END", {list}, list.type)
-            : list;
-    const Value element = Expand("unnest({0})", {padded}, list.type.children[0]);
+    const std::string_view rows =
+        view.join == JoinKind::kLeft ? "CASE WHEN len({0}) > 0 THEN {0} ELSE [NULL] END" : "{0}";
+    const Value element =
+        generated[i].is_only_row
+            ? Value{list.sql, list.type}
+            : Expand("unnest({0})", {Expand(rows, {list}, list.type)}, list.type.children[0]);
     columns.push_back(
         {view.alias, view.columns.empty() ? generated[i].name : view.columns[i], element});
   }

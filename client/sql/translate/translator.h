@@ -180,6 +180,13 @@ class Translator {
     std::vector<ScopeColumn> columns = {};
   };
 
+  // The last steps of `variables_`, as far as each was for a column of `source`.
+  struct PartitionRun {
+    PartitionSourcePtr source;
+    int64_t begin = 0;
+    int64_t end = 0;
+  };
+
   Site At(size_t offset) { return {engine_, text_, status_, options_.zone, offset}; }
   std::string NewAlias() { return "t" + std::to_string(aliases_++); }
 
@@ -189,7 +196,7 @@ class Translator {
   Value TranslateNode(const Expression& expression, Scope& scope);
   std::string TranslateCondition(const Expression& condition, Scope& scope);
   // For ON and WHERE. Adds the conditions that it implies to the scans numbered `first` up to
-  // `end`.
+  // `end`. One on kPartitionColumn is a query for ChoosePartitions.
   std::string TranslateFilter(const Expression& condition, Scope& scope, size_t first, size_t end);
   // `table` may be empty.
   std::optional<Value> FindColumn(const Expression& at,
@@ -308,6 +315,7 @@ class Translator {
   int64_t unstable_ = 0;                  // computed twice, it may give different rows
   std::vector<std::string> tables_read_;  // the alias for each use of a column
   std::vector<Value> carriers_;           // its parts that have parameters
+  PartitionRun partition_run_;
   bool deterministic_ = true;
   std::string session_feature_;
   bool moves_nulls_ = false;

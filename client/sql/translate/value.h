@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -22,6 +23,15 @@ struct ScanCondition {
   size_t scan = 0;
   client::Condition condition;
 };
+
+// A FROM clause with one row for each partition of the statement's Nth scan, to which `rowid` is
+// the index. It has the alias of a real source, and those of its columns that the partition
+// decides.
+struct PartitionSource {
+  size_t scan = 0;
+  std::string sql;
+};
+using PartitionSourcePtr = std::shared_ptr<const PartitionSource>;  // shared by those columns
 
 // `subject = literal` or `subject <> literal`, in DuckDB's SQL.
 struct Equality {
@@ -46,6 +56,9 @@ struct Value {
   // Set if this is a table's column, unchanged. Only `scan` and the column are filled in.
   std::optional<ScanCondition> origin = {};
   std::vector<ScanCondition> implies = {};  // these hold whenever the value is true
+  PartitionSourcePtr partitions = {};       // set if `sql` can also be computed from this alone
+  // Conditions on partitions that hold whenever the value is true.
+  std::map<PartitionSourcePtr, std::string> selects = {};
   std::optional<Equality> equality = {};
   std::vector<Value> fields = {};                     // of a tuple: (a, b) or struct(a, b)
   std::shared_ptr<const Parameters> parameters = {};  // may be null

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "client/sql/statements/partition_pruning.h"
 #include "client/sql/statements/writes/constant_partitions.h"
 #include "client/table/conditions.h"
 #include "client/table/iceberg_table.h"
@@ -25,16 +27,23 @@ absl::StatusOr<PartitionNames> PartitionsReadBy(Context& context,
   const client::TableInfo& table = scan.table;
   const std::vector<Column>& keys = table.schema.partition_columns;
   std::vector<client::Condition> where = scan.where;
+  const std::vector<std::string> queries = TakePartitionQueries(where);
   std::erase_if(where, [&](const client::Condition& condition) {
     return std::ranges::count(keys, condition.column, &Column::name) == 0;
   });
-  if (where.empty()) return std::nullopt;
-  std::vector<std::string> names = client::PartitionsNamedBy(keys, where);
-  if (!names.empty()) return names;
-  if (!may_list) return std::nullopt;
-  SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
-  SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> all, core->ListPartitions(table.name));
-  for (const std::string& name : all) {
+  std::vector<std::string> candidates = client::PartitionsNamedBy(keys, where);
+  const bool are_named = !candidates.empty();
+  if (are_named && (!may_list || candidates.size() == 1)) return candidates;
+  if (!may_list || (where.empty() && queries.empty())) return std::nullopt;
+  if (!are_named) {
+    SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(table));
+    SKEP_ASSIGN_OR_RETURN(candidates, core->ListPartitions(table.name));
+  }
+  SKEP_ASSIGN_OR_RETURN(const auto chosen,
+                        ChoosePartitions(context.engine, table, queries, std::move(candidates)));
+  if (are_named) return std::vector(chosen.begin(), chosen.end());
+  std::vector<std::string> names;
+  for (const std::string& name : chosen) {
     SKEP_ASSIGN_OR_RETURN(const auto values, table::PartitionValuesOf(name, keys));
     SKEP_ASSIGN_OR_RETURN(const bool matches, client::PartitionMayMatch(values, where));
     if (matches) names.push_back(name);

@@ -1,0 +1,26 @@
+#pragma once
+
+// Evaluates conditions on partition columns by the engine that filters rows, so that both agree.
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "client/sql/engine/engine.h"
+
+namespace skep::sql {
+
+// Removes the conditions on kPartitionColumn, which only Translator::TranslateFilter makes, and
+// returns their queries.
+std::vector<std::string> TakePartitionQueries(std::vector<client::Condition>& where);
+
+// Those of `partitions` that each query selects. They need not exist. A query that fails
+// selects all, since no row may ever reach the failing part. Errors: CANCELLED.
+absl::StatusOr<std::set<std::string>> ChoosePartitions(Engine& engine,
+                                                       const client::TableInfo& table,
+                                                       const std::vector<std::string>& queries,
+                                                       std::vector<std::string> partitions);
+
+}  // namespace skep::sql
