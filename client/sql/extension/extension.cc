@@ -111,6 +111,7 @@ void OptimizeScans(duckdb_connection connection, duckdb_table_function function)
   extension.optimize_function = FinishPlan;
   duckdb::ClientContext& context = *reinterpret_cast<duckdb::Connection*>(connection)->context;
   duckdb::OptimizerExtension::Register(duckdb::DBConfig::GetConfig(context), extension);
+  RegisterFunctions(*context.db);
   duckdb::PlannerExtension planner;
   planner.post_bind_function = InspectStatement;
   duckdb::PlannerExtension::Register(duckdb::DBConfig::GetConfig(context), planner);

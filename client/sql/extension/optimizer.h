@@ -16,6 +16,9 @@ using ExpressionPtr = duckdb::unique_ptr<duckdb::Expression>;
 using Expressions = duckdb::vector<ExpressionPtr>;
 using OperatorPtr = duckdb::unique_ptr<duckdb::LogicalOperator>;
 
+// Adds hive_seconds, hive_round and their like, which translations call.
+void RegisterFunctions(duckdb::DatabaseInstance& database);
+
 // Must precede the step that turns correlated subqueries into joins.
 void PrepareSubqueries(duckdb::Binder& binder, duckdb::LogicalOperator& plan);
 // Turns off every pass that is not known to be right for `plan`, whose subqueries must still be

@@ -32,9 +32,11 @@ Computed Aes(Arguments arguments, bool encrypt, Scalar* result) {
   const size_t bits = 8 * arguments[1].text.size();
   if (bits != 128 && bits != 192 && bits != 256) return Computed::kNull;
   if (input.empty() && !encrypt) return Text("", result);
-  const EVP_CIPHER* cipher = bits == 128   ? EVP_aes_128_ecb()
-                             : bits == 192 ? EVP_aes_192_ecb()
-                                           : EVP_aes_256_ecb();
+  // Unless they are fetched, OpenSSL looks them up for each use.
+  static const EVP_CIPHER* const ciphers[] = {EVP_CIPHER_fetch(nullptr, "AES-128-ECB", nullptr),
+                                              EVP_CIPHER_fetch(nullptr, "AES-192-ECB", nullptr),
+                                              EVP_CIPHER_fetch(nullptr, "AES-256-ECB", nullptr)};
+  const EVP_CIPHER* cipher = ciphers[bits / 64 - 2];
   const std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)> context(EVP_CIPHER_CTX_new(),
                                                                            EVP_CIPHER_CTX_free);
   std::string output(input.size() + EVP_MAX_BLOCK_LENGTH, '\0');
@@ -60,6 +62,7 @@ Computed Transcode(Arguments arguments, bool encode, Scalar* result) {
     return Error(fmt::format("the character set must be one of {}", fmt::join(kSets, ", ")),
                  result);
   std::string input = arguments[0].text;
+  if (set == "UTF-8" && IsValidUtf8(input)) return Text(std::move(input), result);
   if (set == "UTF-16") {
     set += !encode && input.starts_with("\xff\xfe") ? "LE" : "BE";
     if (encode && !input.empty()) input.insert(0, "\xef\xbb\xbf");
@@ -112,11 +115,12 @@ Computed Crc32(Arguments arguments, Scalar* result) {
 }
 
 Computed Sha2(Arguments arguments, Scalar* result) {
-  static const std::map<Int128, const EVP_MD*> digests = {{0, EVP_sha256()},
-                                                          {224, EVP_sha224()},
-                                                          {256, EVP_sha256()},
-                                                          {384, EVP_sha384()},
-                                                          {512, EVP_sha512()}};
+  static const std::map<Int128, const EVP_MD*> digests = {
+      {0, EVP_MD_fetch(nullptr, "SHA256", nullptr)},
+      {224, EVP_MD_fetch(nullptr, "SHA224", nullptr)},
+      {256, EVP_MD_fetch(nullptr, "SHA256", nullptr)},
+      {384, EVP_MD_fetch(nullptr, "SHA384", nullptr)},
+      {512, EVP_MD_fetch(nullptr, "SHA512", nullptr)}};
   const auto digest = digests.find(arguments[1].integer);
   if (digest == digests.end()) return Computed::kNull;
   std::array<char, EVP_MAX_MD_SIZE> bytes{};

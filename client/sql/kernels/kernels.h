@@ -28,6 +28,12 @@ inline Computed Error(std::string message, Scalar* result) {
   return Computed::kError;
 }
 
+// FloorDivide, which is several times faster for a value of 64 bits: any time from 1678 to 2261.
+inline Int128 WholeUnits(Int128 value, int64_t unit) {
+  const auto narrow = static_cast<int64_t>(value);
+  return narrow == value ? skep::FloorDivide(narrow, unit) : FloorDivide(value, unit);
+}
+
 // regex.cc
 Computed Like(Arguments arguments, Scalar* result);
 Computed Rlike(Arguments arguments, Scalar* result);
@@ -42,8 +48,10 @@ Computed GetJsonObject(Arguments arguments, Scalar* result);
 Computed JsonMember(Arguments arguments, Scalar* result);  // one column of json_tuple
 
 // time_patterns.cc. The second argument is a DateTimeFormatter's.
-Kernel FormatTime(const TimeZone& zone);  // of an instant in nanoseconds
-Kernel ParseTime(const TimeZone& zone);   // returns an instant in seconds
+Kernel FormatTime(const TimeZone& zone, int64_t unit);  // of an instant in `unit` nanoseconds
+// Both return an instant in seconds. The second takes no pattern.
+Kernel ParseTime(const TimeZone& zone);
+Kernel ParseUsualTime(const TimeZone& zone);
 
 // printf.cc. Each value after the format is two arguments: whether it is NULL, and a value.
 Kernel Printf(const std::vector<HiveType>& types);
@@ -64,7 +72,8 @@ Computed Decode(Arguments arguments, Scalar* result);
 
 // similarity.cc
 Computed Levenshtein(Arguments arguments, Scalar* result);
-Computed Soundex(Arguments arguments, Scalar* result);  // of a text that has only letters
+Computed Soundex(Arguments arguments,
+                 Scalar* result);  // of a text whose characters beyond ASCII are letters
 
 // urls.cc
 Computed ParseUrl(Arguments arguments, Scalar* result);  // with or without a key

@@ -196,24 +196,26 @@ Kernel Printf(const std::vector<HiveType>& types) {
       const std::string_view from = rest.substr(percent);
       rest.remove_prefix(percent + 1);
       const Specifier specifier = TakeSpecifier(rest);
-      const std::string shown = format::QuotedValue(from.substr(0, from.size() - rest.size()));
+      const auto shown = [&] {
+        return format::QuotedValue(from.substr(0, from.size() - rest.size()));
+      };
       if (specifier.conversion == '%' || specifier.conversion == 'n') {
         text += Justified(specifier, specifier.conversion == 'n' ? "\n" : "%");
         continue;
       }
       if (std::string_view("sSbBcCdoxXfeE").find(specifier.conversion) == std::string_view::npos)
-        return Error("printf does not support " + shown + "; it has s, b, c, d, o, x, f and e",
+        return Error("printf does not support " + shown() + "; it has s, b, c, d, o, x, f and e",
                      result);
       const size_t position = specifier.position ? *specifier.position : next++;
       if (position < 1 || position > types.size())
-        return Error("printf has no argument for " + shown, result);
+        return Error("printf has no argument for " + shown(), result);
       const HiveType& type = types[position - 1];
       const bool null = arguments[2 * position - 1].integer != 0;
       const auto value = ValueText(specifier, null ? nullptr : &arguments[2 * position], type);
       if (!value)
-        return Error("printf cannot print this " + type.ToString() + " with " + shown, result);
+        return Error("printf cannot print this " + type.ToString() + " with " + shown(), result);
       if (specifier.conversion == 'S' && !std::ranges::all_of(*value, absl::ascii_isascii))
-        return Error("printf takes only ASCII for " + shown + "; use upper", result);
+        return Error("printf takes only ASCII for " + shown() + "; use upper", result);
       text += Justified(specifier, *value);
     }
     return Text(text.append(rest), result);

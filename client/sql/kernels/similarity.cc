@@ -1,5 +1,6 @@
 // How alike two words look or sound.
 
+#include <algorithm>
 #include <vector>
 
 #include <absl/strings/ascii.h>
@@ -21,7 +22,10 @@ std::vector<std::string_view> CharactersOf(std::string_view text) {
 }  // namespace
 
 Computed Levenshtein(Arguments arguments, Scalar* result) {
-  return Integer(EditDistance(CharactersOf(arguments[0].text), CharactersOf(arguments[1].text)),
+  const std::string &a = arguments[0].text, &b = arguments[1].text;
+  const bool ascii =
+      std::ranges::all_of(a, absl::ascii_isascii) && std::ranges::all_of(b, absl::ascii_isascii);
+  return Integer(ascii ? EditDistance(a, b) : EditDistance(CharactersOf(a), CharactersOf(b)),
                  result);
 }
 
@@ -31,6 +35,7 @@ Computed Soundex(Arguments arguments, Scalar* result) {
   std::string code;
   char previous = 0;
   for (const char letter : absl::AsciiStrToUpper(arguments[0].text)) {
+    if (absl::ascii_isascii(letter) && !absl::ascii_isalpha(letter)) continue;
     if (code.size() == 4 || (!code.empty() && (letter == 'H' || letter == 'W'))) continue;
     if (!absl::ascii_isalpha(letter)) return Computed::kNull;
     const char digit = kSoundexDigits[letter - 'A'];

@@ -116,7 +116,9 @@ Value Round(const Call& call) {
                                        {value},
                                        type,
                                        RoundKernel(value.type, digits, rounding, type));
-  return IsInteger(value.type) ? Cast(call.site, rounded, value.type) : rounded;
+  return IsInteger(value.type)
+             ? Cast(call.site, rounded, value.type)
+             : WithQuickWay(QuickRounding(call.name, value.type, digits), value, rounded);
 }
 
 Value FloorOrCeiling(const Call& call) {
@@ -229,7 +231,9 @@ Value TruncateNumber(const Call& call) {
                                    {call[0]},
                                    type,
                                    RoundKernel(call[0].type, digits, Rounding::kDown, type));
-  return IsInteger(call[0].type) ? Cast(call.site, cut, call[0].type) : cut;
+  return IsInteger(call[0].type)
+             ? Cast(call.site, cut, call[0].type)
+             : WithQuickWay(QuickRounding("trunc", call[0].type, digits), call[0], cut);
 }
 
 void AddArithmetic(FunctionTable& table) {

@@ -35,11 +35,21 @@ bool IsLossless(const HiveType& from, const HiveType& to) {
 }
 
 // Whether DuckDB's own cast, which is faster than a kernel, gives Hive's result.
-bool IsNative(const HiveType& from, const HiveType& to) {
+bool IsNative(const HiveType& from, const HiveType& to, const TimeZone& zone) {
   constexpr int32_t kDigitsOfDouble = 15;
   const bool short_decimal = from.kind == TypeKind::kDecimal && from.precision <= kDigitsOfDouble;
+  const bool prints_alike = IsExact(from) && (from.scale == 0 || from.scale < from.precision);
   return IsLossless(from, to) || (IsInteger(from) && IsFloating(to)) ||
+         (prints_alike && to.kind == TypeKind::kString) ||
+         (IsTimestamp(from) && IsTimestamp(to) && zone.is_utc()) ||
          (to.kind == TypeKind::kDouble && (short_decimal || from.kind == TypeKind::kFloat));
+}
+
+// A pattern for WithQuickWay.
+std::string QuickCast(const HiveType& from, const HiveType& to) {
+  if (IsInteger(to) && IsFloating(from)) return "trunc({0})";
+  const bool rounds = to.kind == TypeKind::kDecimal && from.kind != TypeKind::kFloat;
+  return rounds ? QuickRounding("round", from, to.scale) : "";
 }
 
 Kernel AssignKernel(const HiveType& from,
@@ -129,21 +139,25 @@ Value ConvertValue(const Site& site,
                                  to.ToString(),
                                  instead));
   }
-  if (!value.literal && IsNative(from, to)) {
+  if (!value.literal && IsNative(from, to, site.zone)) {
     return {.sql = fmt::format("CAST({} AS {})", value.sql, TypeSql(to)),
             .type = to,
             .constant = value.constant,
             .origin = IsLossless(from, to) ? value.origin : std::nullopt};
   }
+  if (!value.literal && from.kind == TypeKind::kTimestamp && to.kind == TypeKind::kDate)
+    return {.sql = "hive_date(" + value.sql + ")", .type = to, .constant = value.constant};
   std::string label = column.empty() ? "cast" : "assign " + column;
   if (from.kind == TypeKind::kTimestampLocalTz || to.kind == TypeKind::kTimestampLocalTz)
     label = site.InZone(label);
-  if (!column.empty())
-    return site.Call(label, {value}, to, AssignKernel(from, to, column, site.zone));
-  return site.Call(
-      label, {value}, to, [=, zone = site.zone](std::span<const Scalar> arguments, Scalar* result) {
-        return Convert(arguments[0], from, to, result, zone);
-      });
+  const Kernel cast = [=, zone = site.zone](std::span<const Scalar> arguments, Scalar* result) {
+    return Convert(arguments[0], from, to, result, zone);
+  };
+  return WithQuickWay(
+      QuickCast(from, to),
+      value,
+      site.Call(
+          label, {value}, to, column.empty() ? cast : AssignKernel(from, to, column, site.zone)));
 }
 
 HiveType CommonNumericType(const HiveType& a, const HiveType& b) {
@@ -253,6 +267,25 @@ Value WithDigitsOfLiterals(const Site& site, const Value& value) {
 
 Value Cast(const Site& site, const Value& value, const HiveType& to) {
   return ConvertValue(site, value, to, "");
+}
+
+std::string QuickRounding(std::string_view function, const HiveType& from, int32_t digits) {
+  constexpr int32_t kLastExactPower = 22;
+  if (digits < 0 || digits > kLastExactPower) return "";
+  if (IsFloating(from))
+    return fmt::format("hive_{}(CAST({{0}} AS DOUBLE), 1e{})", function, digits);
+  const bool native =
+      from.kind == TypeKind::kDecimal && from.precision < kMaxPrecision && function != "bround";
+  return native ? fmt::format("{}({{0}}, {})", function, digits) : "";
+}
+
+Value WithQuickWay(const std::string& pattern, const Value& argument, Value call) {
+  if (pattern.empty() || argument.literal || !CanRepeat(argument)) return call;
+  call.sql = fmt::format("coalesce(TRY_CAST({} AS {}), {})",
+                         fmt::format(fmt::runtime(pattern), argument.sql),
+                         TypeSql(call.type),
+                         call.sql);
+  return call;
 }
 
 Value Assign(const Site& site, const Value& value, const Column& column) {

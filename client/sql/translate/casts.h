@@ -43,4 +43,10 @@ std::vector<Value> UnifyForComparison(const Site& site, std::vector<Value> value
 // Fails unless the value is a boolean or NULL.
 Value AsCondition(const Site& site, const Value& value);
 
+// Has DuckDB try `pattern` on whole vectors before `call`, a kernel of `argument`. It must give the
+// same value or NULL. It may be empty.
+Value WithQuickWay(const std::string& pattern, const Value& argument, Value call);
+// Such a pattern for round, bround or trunc.
+std::string QuickRounding(std::string_view function, const HiveType& from, int32_t digits);
+
 }  // namespace skep::sql

@@ -6,6 +6,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include "client/sql/kernels/kernels.h"
 #include "client/sql/translate/decimals.h"
 #include "storage/base/text.h"
 #include "storage/base/utf8.h"
@@ -27,6 +28,7 @@ Int128 Wrap(Int128 value, const HiveType& type) {
 
 // "-12.7" is -12. Exponents are not read.
 std::optional<Int128> ParseWholePart(std::string_view text) {
+  if (const auto plain = ParseIntegerValue(text, Strictness::kPlain)) return plain;
   text = TrimBlanks(text);
   if (text.find_first_of("eE") != std::string_view::npos) return std::nullopt;
   const size_t point = text.find('.');
@@ -89,6 +91,11 @@ std::string PadFields(std::string_view text) {
 }
 
 Computed ParseTemporal(std::string_view original, const HiveType& to, Scalar* result) {
+  if (const std::optional<WallTime> time = ParseTimestamp(original)) {
+    return kernels::Integer(to.kind == TypeKind::kDate ? skep::FloorDivide(time->us, kMicrosPerDay)
+                                                       : Int128{time->us} * 1000 + time->sub,
+                            result);
+  }
   const std::string text = PadFields(TrimBlanks(original));
   const std::optional<int32_t> day =
       ParseDate(text.substr(0, text.find_first_not_of("0123456789-")));
@@ -218,7 +225,7 @@ std::string ScalarText(const Scalar& value, const HiveType& type) {
       return text;
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz: {
-      const Int128 us = FloorDivide(value.integer, 1000);
+      const Int128 us = kernels::WholeUnits(value.integer, 1000);
       const auto sub = static_cast<int16_t>(value.integer - us * 1000);
       AppendTimestamp({static_cast<int64_t>(us), sub}, &text);
       return text;

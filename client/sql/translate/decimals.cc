@@ -92,8 +92,8 @@ std::optional<Int128> Rescale(
     return value * PowerOfTen(shift);
   }
   const Int128 unit = PowerOfTen(-shift);
-  const Int128 beyond_half = magnitude % unit - unit / 2;
-  magnitude /= unit;
+  const Int128 whole = magnitude / unit;
+  const Int128 beyond_half = std::exchange(magnitude, whole) - whole * unit - unit / 2;
   const bool tie_rounds_up = rounding == Rounding::kHalfUp || magnitude % 2 == 1;
   if (rounding != Rounding::kDown && (beyond_half > 0 || (beyond_half == 0 && tie_rounds_up))) {
     ++magnitude;

@@ -34,7 +34,8 @@ Value Hex(const Call& call) {
 }
 
 Value Soundex(const Call& call) {
-  const Value text = Expand(R"(replace(regexp_replace({0}, '\PL', '', 'g'), 'ß', 'ss'))",
+  const Value text = Expand(R"(CASE WHEN strlen({0}) = length({0}) THEN {0} )"
+                            R"(ELSE replace(regexp_replace({0}, '\PL', '', 'g'), 'ß', 'ss') END)",
                             {call.As(0, kString)},
                             {kString});
   return call.site.Call(call.name, {text}, {kString}, kernels::Soundex);

@@ -38,9 +38,10 @@ Value Expand(std::string_view pattern, const std::vector<Value>& arguments, cons
     std::string sql = "CAST(";
     std::string_view rest = pattern;
     for (size_t open = 0; (open = rest.find('{')) != std::string_view::npos;) {
+      const bool is_argument = absl::ascii_isdigit(rest[open + 1]);
       sql += rest.substr(0, open);
-      sql += values.at(rest[open + 1] - '0').sql;
-      rest.remove_prefix(open + 3);
+      sql += is_argument ? values.at(rest[open + 1] - '0').sql : "{";
+      rest.remove_prefix(open + (is_argument ? 3 : 1));
     }
     return {.sql = sql.append(rest) + " AS " + TypeSql(type) + ")",
             .type = type,

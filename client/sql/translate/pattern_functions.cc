@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
@@ -55,9 +56,25 @@ Value LikeList(const Call& call) {
   });
 }
 
+// What a regular expression matches, if that is only one text, and not the empty one.
+std::optional<std::string> PlainText(std::string_view regex) {
+  std::string text;
+  for (size_t i = 0; i < regex.size(); ++i) {
+    if (regex[i] == '\\' && i + 1 < regex.size() && absl::ascii_ispunct(regex[i + 1])) {
+      ++i;
+    } else if (std::string_view("\\^$.|?*+()[]{}").find(regex[i]) != std::string_view::npos) {
+      return std::nullopt;
+    }
+    text += regex[i];
+  }
+  return text.empty() ? std::nullopt : std::optional(text);
+}
+
 Value Split(const Call& call) {
-  const Value json = call.site.Call(
-      call.name, {call.As(0, kString), call.As(1, kString)}, {kString}, kernels::Split);
+  const Value text = call.As(0, kString), pattern = call.As(1, kString);
+  if (const auto plain = pattern.literal ? PlainText(pattern.literal->text) : std::nullopt)
+    return Expand("string_split({0}, {1})", {text, StringLiteral(*plain)}, ListType({kString}));
+  const Value json = call.site.Call(call.name, {text, pattern}, {kString}, kernels::Split);
   return Expand(R"(from_json({0}, '["VARCHAR"]'))", {json}, ListType({kString}));
 }
 

@@ -120,16 +120,60 @@ Value FieldNumber(const Call& call) {
                 {kInt});
 }
 
+// Spares an ASCII text the regular expressions of `pattern`. `change` gets each of its characters,
+// and the one before.
+Value ChangeCharacters(const Site& site,
+                       const std::string& label,
+                       const Value& text,
+                       char (*change)(char, char),
+                       const std::string& pattern) {
+  const auto kernel = [change](kernels::Arguments arguments, Scalar* result) {
+    result->text = arguments[0].text;
+    for (char before = ' '; char& one : result->text)
+      before = std::exchange(one, change(one, before));
+    return Computed::kValue;
+  };
+  const std::string ascii = site.engine.DefineFunction(label, {{kString}}, {kString}, kernel);
+  return Expand(
+      "CASE WHEN strlen({0}) = length({0}) THEN " + ascii + "({0}) ELSE " + pattern + " END",
+      {text},
+      {kString});
+}
+
+Value Capitalize(const Call& call) {
+  const auto change = [](char one, char before) {
+    return absl::ascii_isspace(before) && before != '\v' ? absl::ascii_toupper(one)
+                                                         : absl::ascii_tolower(one);
+  };
+  return ChangeCharacters(
+      call.site,
+      call.name,
+      call.As(0, kString),
+      change,
+      "list_aggregate(list_transform(regexp_extract_all(" + std::string(kWithFinalSigma) +
+          ", '\\S+|\\s+'), lambda w: translate(upper(w[1]), 'ẞǄǇǊǱ', 'ßǅǈǋǲ') || "
+          "lower(replace(w[2:], 'İ', 'i\u0307'))), 'string_agg', '')");
+}
+
 // Capitals become X, small letters x and digits n, in all or a part of the text.
 Value Mask(const Call& call) {
   if (!format::IsCharacterType(call[0].type)) return call.WrongType(0, "a string");
   if (call.name == "mask_hash") return call.Other("sha2", {call[0], IntegerLiteral(256)});
   const Int128 count = call.size() > 1 ? std::max<Int128>(0, call.Constant(1, kInt).integer) : 4;
-  const auto masked = [](const std::string& text) {
-    return fmt::format(
-        "regexp_replace(regexp_replace(regexp_replace({}, "
-        R"('\p{{Lu}}', 'X', 'g'), '\p{{Ll}}', 'x', 'g'), '\p{{Nd}}', 'n', 'g'))",
-        text);
+  const auto change = [](char one, char) {
+    return absl::ascii_isupper(one)   ? 'X'
+           : absl::ascii_islower(one) ? 'x'
+           : absl::ascii_isdigit(one) ? 'n'
+                                      : one;
+  };
+  const auto masked = [&](const std::string& text) {
+    return ChangeCharacters(call.site,
+                            "mask",
+                            {text, {kString}},
+                            change,
+                            "regexp_replace(regexp_replace(regexp_replace({0}, "
+                            R"('\p{Lu}', 'X', 'g'), '\p{Ll}', 'x', 'g'), '\p{Nd}', 'n', 'g'))")
+        .sql;
   };
   return EvaluateOnce({call.As(0, kString)}, 1, [&](const std::vector<Value>& text) -> Value {
     const std::string& all = text[0].sql;
@@ -211,13 +255,7 @@ void AddStringFunctions(FunctionTable& table) {
     return kernels::Integer(static_cast<int8_t>(text[0].text.c_str()[0]), result);
   });
   table.AddKernel("levenshtein", {kString, kString}, kInt, kernels::Levenshtein);
-  table.Add("initcap",
-            {kString},
-            text,
-            "CASE WHEN {0} = '' THEN '' ELSE list_aggregate(list_transform(regexp_extract_all(" +
-                std::string(kWithFinalSigma) +
-                ", '\\S+|\\s+'), lambda w: translate(upper(w[1]), 'ẞǄǇǊǱ', 'ßǅǈǋǲ') || "
-                "lower(replace(w[2:], 'İ', 'i\u0307'))), 'string_agg', '') END");
+  table.Add("initcap", {1, 1, Capitalize});
   table.Add("elt", {2, kAnyNumber, Element});
   table.Add("field", {2, kAnyNumber, FieldNumber});
   table.Add("quote", {kString}, text, R"('''' || replace({0}, '''', '\''') || '''')");

@@ -16,22 +16,17 @@ namespace {
 
 using enum TypeKind;
 
-// Whole units of `nanos` since the epoch, of a timestamp or of one with local time zone.
-Value CountUnits(const Site& site, const Value& time, int64_t nanos, TypeKind as = kTimestamp) {
-  const auto kernel = [nanos](std::span<const Scalar> arguments, Scalar* result) {
-    result->integer = FloorDivide(arguments[0].integer, nanos);
-    return Computed::kValue;
-  };
-  return site.Call(fmt::format("units {}", nanos), {Cast(site, time, as)}, {kBigint}, kernel);
-}
-
-Value FromSeconds(const Value& seconds, TypeKind as) {
-  return Expand("CAST({0} AS HUGEINT) * 1000000000", {seconds}, {as});
+// Whole units since the epoch, of a timestamp or of one with local time zone.
+Value CountUnits(const Site& site,
+                 const Value& time,
+                 const std::string& unit,
+                 TypeKind as = kTimestamp) {
+  return Expand("hive_" + unit + "({0})", {Cast(site, time, as)}, {kBigint});
 }
 
 // As DuckDB's TIMESTAMP, for functions that need no nanoseconds.
 Value InMicroseconds(const Site& site, const Value& time) {
-  return {"make_timestamp(" + CountUnits(site, time, 1000).sql + ")"};
+  return {"make_timestamp(" + CountUnits(site, time, "micros").sql + ")"};
 }
 
 // A constant pattern is checked at once, so that the error has its position.
@@ -50,14 +45,17 @@ Value WithPattern(const Call& call,
 }
 
 Value FormatTime(const Call& call) {
-  const Value time = call.name == "from_unixtime"
-                         ? FromSeconds(call.As(0, kBigint), kTimestampLocalTz)
-                         : Cast(call.site,
-                                IsTemporal(call[0].type) ? call[0] : call.As(0, kTimestamp),
-                                kTimestampLocalTz);
+  Value time = call.name == "from_unixtime" ? call.As(0, kBigint)
+               : IsTemporal(call[0].type)   ? call[0]
+                                            : call.As(0, kTimestamp);
+  if (IsTemporal(time.type) && !call.site.zone.is_utc())
+    time = Cast(call.site, time, kTimestampLocalTz);
   const Value pattern =
       call.size() > 1 ? call.As(1, kString) : StringLiteral("uuuu-MM-dd HH:mm:ss");
-  return WithPattern(call, time, pattern, kString, kernels::FormatTime(call.site.zone));
+  const int64_t unit = IsTimestamp(time.type)    ? 1
+                       : time.type.kind == kDate ? kNanosPerDay
+                                                 : kNanosPerSecond;
+  return WithPattern(call, time, pattern, kString, kernels::FormatTime(call.site.zone, unit));
 }
 
 Value DateField(const Call& call) {
@@ -71,27 +69,25 @@ Value TimeField(const Call& call) {
   const Value time =
       !format::IsCharacterType(call[0].type)
           ? call[0]
-          : Expand(R"(regexp_replace({0}, '^\d+:', '1970-01-01 \0'))", {call[0]}, {kString});
+          : Expand(R"(CASE WHEN strpos({0}, ':') > 10 AND strpos({0}, '-') = 5 THEN {0} )"
+                   R"(ELSE regexp_replace({0}, '^\d+:', '1970-01-01 \0') END)",
+                   {call[0]},
+                   {kString});
   return Expand(call.name + "({0})", {InMicroseconds(call.site, time)}, {kInt});
 }
 
 Value UnixTimestamp(const Call& call) {
-  if (IsTemporal(call[0].type))
-    return CountUnits(call.site, call[0], kNanosPerSecond, kTimestampLocalTz);
+  if (IsTemporal(call[0].type)) return CountUnits(call.site, call[0], "seconds", kTimestampLocalTz);
   if (call.size() > 1)
     return WithPattern(call,
                        call.As(0, kString),
                        call.As(1, kString),
                        kBigint,
                        kernels::ParseTime(call.site.zone));
-  const std::string text =
-      R"(regexp_extract({0}, '^\s*(\d+-\d+-\d+)[ T](\d+:\d+:\d+)(\.\d*)?\s*$', ['day', 'time']))";
-  Value local = Expand(
-      "epoch(try_strptime(" + text + ".day || ' ' || " + text + ".time, '%Y-%m-%d %H:%M:%S'))",
-      {call.As(0, kString)},
-      {kBigint});
-  if (call.site.zone.is_utc()) return local;
-  return CountUnits(call.site, FromSeconds(local, kTimestamp), kNanosPerSecond, kTimestampLocalTz);
+  return call.site.Call(call.site.InZone("parse usual time"),
+                        {call.As(0, kString)},
+                        {kBigint},
+                        kernels::ParseUsualTime(call.site.zone));
 }
 
 // The day is named by its first two or three letters, or in full.
@@ -143,7 +139,8 @@ Value TruncateTime(const Call& call) {
 Value ShiftZone(const Call& call) {
   const bool from_utc = call.name == "from_utc_timestamp";
   const auto kernel = [from_utc](std::span<const Scalar> arguments, Scalar* result) {
-    const std::optional<TimeZone> zone = TimeZone::Named(arguments[1].text);
+    thread_local std::optional<TimeZone> zone;  // of the last row
+    if (!zone || zone->name() != arguments[1].text) zone = TimeZone::Named(arguments[1].text);
     if (!zone) {
       return kernels::Error("unknown time zone " + format::QuotedValue(arguments[1].text) +
                                 "; use a name such as Europe/Berlin",
@@ -183,8 +180,7 @@ void AddTimeFunctions(FunctionTable& table) {
   table.Add("from_unixtime", {1, 2, FormatTime});
   table.Add("unix_timestamp to_unix_timestamp", {1, 2, UnixTimestamp});
   table.Add("to_epoch_milli", {1, 1, [](const Call& call) {
-                                 return CountUnits(
-                                     call.site, call[0], 1'000'000, kTimestampLocalTz);
+                                 return CountUnits(call.site, call[0], "millis", kTimestampLocalTz);
                                }});
   table.Add("from_utc_timestamp to_utc_timestamp", {2, 2, ShiftZone});
 }
