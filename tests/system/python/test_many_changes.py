@@ -96,6 +96,8 @@ class ChangesByRowId(PackageTest):
         self.assertTrue(sorted(self.session.sql(f"SELECT * FROM {table}").to_polars().rows()) == sorted(rows.values()))
         feed = self.session.sql(f"SELECT k, v, p, _change_type, _version FROM table_changes('{table}', 1, 25)")
         self.assertEqual(Counter(feed.to_polars().rows()), Counter(expected))
+        feed = self.session.sql(f"SELECT k, v, p, _change_type, _version FROM table_changes('{table}', 1, 25) WHERE _version > 3 AND k > 90000")
+        self.assertEqual(Counter(feed.to_polars().rows()), Counter(row for row in expected if row[4] > 3 and row[0] > 90_000))
 
     def test_the_feed_reports_a_row_once_that_is_deleted_twice(self):
         table = self.table({"k": "int"}, {"k": range(10)}, properties=NO_COMPACTION)
