@@ -35,9 +35,11 @@ absl::Status JsonColumns::Append(const format::JsonValue& object,
     format::ColumnBuilder& column = rows.column(*index);
     values.Select(*index);
     while (column.length() < row) column.AppendNull();
-    const absl::Status status = column.length() == row
-                                    ? values.AppendJson(member, column)
-                                    : InputError(format::QuotedValue(member.key), "given twice");
+    const absl::Status status =
+        column.length() == row
+            ? values.AppendJson(member, column)
+            : InputError(format::QuotedValue(member.key),
+                         "given twice, if case and punctuation are ignored; rename one");
     if (status.ok()) continue;
     return Annotate(status, fmt::format("{}, column `{}`", place(), columns_[*index].name));
   }

@@ -339,14 +339,13 @@ class JsonSource final : public TextSource {
                         format::QuotedValue(child.key)));
       }
       if (field.fields.size() > known) member.spelling = child.key;
-      if (!AsciiEqualsIgnoreCase(member.spelling, child.key) && !member.spelling.empty()) {
-        return InputError(
-            input_->name(),
-            fmt::format("the keys {} and {} would both be the column `{}`; rename one, "
-                        "or create the table first if they mean the same",
-                        format::QuotedValue(member.spelling),
-                        format::QuotedValue(child.key),
-                        key));
+      if (member.spelling != child.key && !member.spelling.empty()) {
+        return InputError(input_->name(),
+                          fmt::format("the keys {} and {} would both be named `{}`; rename one, "
+                                      "or create the table first if they mean the same",
+                                      format::QuotedValue(member.spelling),
+                                      format::QuotedValue(child.key),
+                                      key));
       }
       SKEP_RETURN_IF_ERROR(Observe(child, member));
     }

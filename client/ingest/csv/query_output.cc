@@ -85,8 +85,16 @@ std::optional<int64_t> ParseRowCount(std::string_view line) {
   if (line.starts_with('(')) line.remove_prefix(1);
   const size_t digits = line.find_first_not_of("0123456789");
   if (digits == 0 || digits == std::string_view::npos) return std::nullopt;
-  constexpr std::string_view kEndings[] = {
-      " rows affected)", " row affected)", " rows selected.", " row selected."};
+  constexpr std::string_view kEndings[] = {" rows affected)",
+                                           " row affected)",
+                                           " rows selected.",
+                                           " row selected.",
+                                           " Zeilen betroffen)",
+                                           " Zeile betroffen)",
+                                           " lignes affectées)",
+                                           " ligne affectée)",
+                                           " filas afectadas)",
+                                           " fila afectada)"};
   if (std::ranges::count(kEndings, line.substr(digits)) == 0) return std::nullopt;
   return ParseInt64(line.substr(0, digits));
 }

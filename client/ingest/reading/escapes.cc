@@ -78,6 +78,9 @@ EscapesEvidence EvidenceIn(const Trial& trial, const Reading& reading) {
       }
       found.escapes |= reading.has_tabs() && field.starts_with("\\\"");
       found.empty_string |= field.empty() && block.forms[i] == FieldForm::kQuoted;
+      // Two stray quotes may enclose whole rows. If they do not, the other reading is ragged.
+      if (reading.has_tabs() && forms.size() > 1 && field.find('\n') != std::string_view::npos)
+        continue;
       if (block.forms[i] == FieldForm::kQuoted) {
         found.quoting = found.quoting || field == "NULL" ||
                         field.find_first_of(special) != std::string_view::npos;

@@ -130,7 +130,8 @@ absl::Status RowFilter::Refuse(Verdict verdict, const std::string& place, Fields
   return NotData(place,
                  fields,
                  verdict == Verdict::kRule ? "a rule" : "a row of totals",
-                 "remove it, or give --skip-footer with the number of lines from it to the end");
+                 "remove it or, if no data follows it, give --skip-footer with the number of lines "
+                 "from it to the end");
 }
 
 }  // namespace skep::ingest

@@ -12,7 +12,8 @@ namespace skep::ingest {
 namespace {
 
 constexpr int64_t kRowsPerSample = 61;
-constexpr double kRounding = 1e-3;  // how far the sum of rounded terms may be off
+constexpr double kRounding = 1e-3;          // how far the sum of rounded terms may be off
+constexpr double kLabelledRounding = 0.05;  // the same after a word such as Total
 constexpr double kExact = 1e-12;
 constexpr double kLongOdds = 1e5;
 constexpr double kOddsOfGap = 100;
@@ -49,7 +50,7 @@ bool IsLabelOfTotals(std::string_view field) {
       "summe",  "zwischensumme", "gesamt",   "gesamtsumme", "ergebnis", "gesamtergebnis",
       "totaal", "totale",        "totalt",   "totaux",      "somme",    "suma",
       "summa",  "soma",          "razem",    "celkem",      "Итого",    "Всего",
-      "合计",   "合計",          "总计",     "総計"};
+      "合计",   "合計",          "总计",     "総計",        "小计",     "小計"};
   const std::string name = NormalizeColumnName(field);
   return std::ranges::any_of(SplitText(name, '_'),
                              [](auto word) { return std::ranges::count(kWords, word) > 0; });
@@ -131,7 +132,8 @@ void Totals::Absorb(const Totals& sample) {
 bool Totals::EndsGroup(Fields fields) {
   if (tallies_[0].is_estimate) return false;
   uint64_t gaps = 0;
-  for (const std::string_view field : fields) gaps = gaps * 3 + IsBlankField(field);
+  for (const std::string_view field : fields)
+    gaps = gaps * 3 + (field.size() <= 4 && IsWordForNull(field));
   const auto is_number = [](const Tally& tally) { return tally.last.has_value(); };
   const bool has_one_label =
       !is_number(tallies_[0]) && std::all_of(tallies_.begin() + 1, tallies_.end(), is_number);
@@ -153,6 +155,7 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     const Tally& tally = tallies_[i];
     most_terms = std::max(most_terms, tally.terms);
     if (!tally.last) {
+      if (fields[i].starts_with("=SUM(") && tally.terms > 1) return RowVerdict::kTotals;
       const bool is_null = IsWordForNull(fields[i]);
       nulls += is_null;
       gap |= is_null && tally.nulls == 1;
@@ -161,12 +164,13 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     }
     const bool is_sum = tally.IsSum(1, kRounding);
     if (!label.empty()) {
-      if (is_sum && tally.terms > 2) return RowVerdict::kTotals;
+      if (tally.IsSum(1, kLabelledRounding) && tally.terms > 2) return RowVerdict::kTotals;
       ++labelled_numbers;
       labelled_sums += is_sum;
       doubt |= tally.is_estimate;
     }
-    doubt |= is_sum && gap && tally.terms > 2;
+    doubt |=
+        is_sum && gap && tally.terms > 2 && (tally.terms > 3 || std::abs((*tally.last)[1]) >= 10);
     // Each level of subtotals counts the rows once more.
     for (const int64_t levels : {2, 3})
       if ((!label.empty() || nulls >= levels) && !tally.is_estimate && tally.terms > 2 * levels &&
@@ -191,7 +195,7 @@ RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
   bool has_sum = false;
   for (size_t i = 0; i < fields.size(); ++i) {
     tallies_[i].Add(fields[i]);
-    has_sum |= tallies_[i].IsSum(1, kRounding);
+    has_sum |= tallies_[i].IsSum(1, kLabelledRounding);
   }
   if (is_sample_) return RowVerdict::kData;
   if (rows_ == 1) {

@@ -46,6 +46,8 @@ class Layout(ReadingTest):
             (TEXT, "1\tSmith, John\tx\n", [[1, "Smith, John"]], "--no-header", "--ignore-extra-columns"),
             (STRINGS, '1,"a\tb"\n', [["1", "a\tb"]], "--no-header"),
             (TEXT, "1\tx\n2\ta\\\ts\n3\t\\N\n", [[1, "x"], [2, "a\ts"], [3, None]], "--ignore-extra-columns"),
+            (TEXT, 'k\ts\n1\t"two\nlines"\n', [[1, "two\nlines"]]),
+            ("s string", "s\n-\na\nb\n\n(2 Zeilen betroffen)\n", [["a"], ["b"]]),
             (TEXT, 'k, s\n1, "a,b" \n', [[1, "a,b"]]),
         ])
 
@@ -55,6 +57,8 @@ class Layout(ReadingTest):
              {"--delimiter ','": [["Doe", " Jane;Paris"]], "--delimiter ';'": [["Doe, Jane", "Paris"]]}, "--no-header"),
             (TEXT, 'k\ts\n1\t""\n2\tNULL\nNULL\tx\n', "line 2", {"--escapes none": [[1, ""], [2, None], [None, "x"]],
                                                                  "--escapes none --no-quoting": [[1, '""'], [2, None], [None, "x"]]}),
+            (TEXT, 'k\ts\n1\t"big\n2\t12"\n', "line 2", {"--escapes none": [[1, "big\n2\t12"]],
+                                                          "--escapes none --no-quoting": [[1, '"big'], [2, '12"']]}),
             (NEW, "tags\na|b\nc|d\n", "line 2", {"--delimiter ','": [["a|b"], ["c|d"]], "--delimiter '|'": [["c", "d"]]}),
             (NEW, "name\nDoe, Jane\nNg, Bob\n", "line 2", {"--delimiter ';'": [["Doe, Jane"], ["Ng, Bob"]]}),
             (NEW, "region,2023,2024\nnorth,5,7\n", "line 1",
@@ -156,6 +160,7 @@ class RowsThatAreNoData(ReadingTest):
         self.check_loads([
             (NEW, "id,name\n1,BP\n2,Shell\n3,Total\n", [[1, "BP"], [2, "Shell"], [3, "Total"]]),
             (NEW, "id,name\n1,a\n2,b\n3,\n", [[1, "a"], [2, "b"], [3, None]]),
+            (NEW, "id,parent,n\n1,a,1\n2,a,1\n4,,2\n", [[1, "a", 1], [2, "a", 1], [4, None, 2]]),
             (NEW, "a,b\n1,10\n2,20\n3,30\n", [[1, 10], [2, 20], [3, 30]]),
             (AMOUNTS, SALES + "Total,3,50\n", [*SOLD, ["Total", 3, 50]]),
             (NEW, "a,b\nx,y\n-,-\n", [["x", "y"], ["-", "-"]]),
@@ -194,6 +199,7 @@ class RowsThatAreNoData(ReadingTest):
             "region,city,sum\nEast,a,12.5\nEast,b,3\nEast,,15.5\nWest,c,7\nWest,,7\n,,22.5\n",
             "labels,amount\nEast,25\nann,10\nbob,15\nWest,7\ncy,7\nGrand Total,32\n",
             "name,amount\na,100.00\nb,(15.50)\nc,8.00\nTotal,92.50\n", "name;amount\na;10,00\nb;15,50-\nc;8,00\nSumme;2,50\n",
+            "name,n\na,104\nb,251\nc,377\nTotal,733\n", "name,n\na,1.33\nb,1.33\nc,1.33\nTotal,4.00\n", "name,n\na,1\nb,2\nAll,=SUM(B2:B3)\n",
             "name,share\na,50%\nb,30%\nc,20%\nTotal,100%\n"]])
 
     def test_totals_that_are_not_the_last_row(self):
@@ -205,6 +211,7 @@ class RowsThatAreNoData(ReadingTest):
     def test_subtotals_without_a_label_or_a_grand_total(self):
         self.check_stops([(NEW, text, "remove the subtotals", {}) for text in [
             "a,b,sum\nx,a,12\nx,b,3\nx,,15\ny,c,7\ny,,7\nz,d,4\nz,e,9\nz,,13\nw,f,1\n",
+            "region,item,sum\nN,a,11\nN,b,23\nN,NULL,34\nS,a,5\nS,b,8\nS,NULL,13\n",
             "a,b,sum\nEast,,25\n,ann,10\n,bob,15\nWest,,16\n,cy,7\n,di,9\n",
             "labels;amount\nEast;25,75\nann;10,25\nbob;15,50\nWest;7,10\ncy;7,10\nNorth;31,07\ndi;30,00\ned;1,07\n"]])
         journal = [["bank", "D", 119.25], ["sales", "C", 100.0], ["tax", "C", 19.25], ["bank", "D", 59.53], ["sales", "C", 50.03], ["tax", "C", 9.5]]
@@ -237,8 +244,9 @@ class RowsThatAreNoData(ReadingTest):
 
 class NewTypes(ReadingTest):
     def test_json_keys_do_not_share_a_column(self):
-        self.check_stops([(NEW, '{"C++": 1}\n{"C#": 2}\n', "would both be the column `c`", {}), (NEW, '{"k": 1, "": 2}\n', "no letter", {})])
-        self.check_loads([(NEW, '{"Order ID": 1}\n{"order id": 2}\n', [[1], [2]]),
+        self.check_stops([(NEW, '{"C++": 1}\n{"C#": 2}\n', "would both be named `c`", {}),
+                          (NEW, '{"t": 1}\n{"T": 2}\n', "would both be named `t`", {}), (NEW, '{"k": 1, "": 2}\n', "no letter", {})])
+        self.check_loads([(NEW, '{"Order ID": 1}\n{"Order ID": 2}\n', [[1], [2]]),
                           ("order_id int", '{"Order ID": 1}\n{"order-id": 2}\n', [[1], [2]]),
                           ("k int", '{"k": 1, "": 2}\n', [[1]], "--ignore-extra-columns")])
 
