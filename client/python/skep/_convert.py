@@ -90,7 +90,9 @@ def _from_pandas(frame: Any, keep_labels: bool) -> pa.Table:
     except (pa.ArrowInvalid, pa.ArrowTypeError, OverflowError) as error:
         raise invalid("; ".join(map(str, error.args))) from error
     for index, (field, (_, values)) in enumerate(zip(table.schema, frame.items())):
-        if values.dtype == object and (exact := _exact_type(field.type, values, f"column {field.name}")) != field.type:
+        if values.dtype == object and pa.types.is_decimal128(field.type):  # later frames may have larger numbers
+            table = table.set_column(index, field.name, table[index].cast(pa.decimal128(38, field.type.scale)))
+        elif values.dtype == object and (exact := _exact_type(field.type, values, f"column {field.name}")) != field.type:
             table = table.set_column(index, field.name, _exact_array(values, exact, f"column {field.name}"))
     return table
 

@@ -166,8 +166,8 @@ class Session:
         data: Data,
         *,
         mode: _write.Mode = "create",
-        on: str | Sequence[str] = (),
-        partition_by: str | Sequence[str] = (),
+        on: str | Sequence[str] | None = None,
+        partition_by: str | Sequence[str] | None = None,
         add_columns: bool = False,
     ) -> int:
         """Writes a frame in a transaction of its own, and returns the number of rows. Every mode creates a missing table.

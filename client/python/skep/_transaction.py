@@ -378,8 +378,8 @@ def _with_exact_timestamps(read: Callable[[TimeUnit], T]) -> T:
     return read("ns")
 
 
-def as_list(names: str | Sequence[str]) -> list[str]:
-    return [names] if isinstance(names, str) else list(names)
+def as_list(names: str | Sequence[str] | None) -> list[str]:
+    return [] if names is None else [names] if isinstance(names, str) else list(names)
 
 
 def _delete_batch(writer: _native.Writer, batch: pa.RecordBatch) -> None:

@@ -241,6 +241,11 @@ class ValueTest(FrameTest):
             self.assertEqual(self.rows(self.made(series.to_frame())), [(1,)])
         self.assert_refused("Arrow's types", self.new_name(), pl.DataFrame({"k": pl.Series([1], dtype=pl.Int128)}))
 
+    def test_the_first_decimals_do_not_limit_later_ones(self):
+        table = self.made(pd.DataFrame({"v": [decimal.Decimal("1.5")]}), partition_by=None, on=None)
+        self.session.write(table, pd.DataFrame({"v": [decimal.Decimal("12345.5")]}), mode="append")
+        self.assertEqual(self.rows(table), [("1.5",), ("12345.5",)])
+
     def test_a_sum_from_duckdb_fits_a_bigint(self):
         table = self.table({"k": "bigint"})
         self.session.write(table, duckdb.sql(f"SELECT sum(x) AS k FROM (VALUES ({2**62}), (1)) t(x)"), mode="append")
