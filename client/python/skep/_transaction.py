@@ -208,9 +208,9 @@ class Transaction:
         """
         table = self._qualify(table)
         self._lock_rows(table, where)
-        converter = self._converter(table)
+        converter = Converter(table, columns := self._columns(table))
         constants = {name: converter.column(name, to_array(value)) for name, value in values.items()}
-        found = self._matching(table, self._other_columns(table, constants), where)
+        found = self._matching(table, _other_columns(table, columns, constants), where)
         return self._update(table, pa.table(constants), ((batch, pa.repeat(0, len(batch))) for batch in found))
 
     def update_rows(self, table: str, rows: Data) -> int:
@@ -228,10 +228,10 @@ class Transaction:
             return 0
         wanted = _row_ids.ids_of(given)
         self._lock(table)
-        converter = self._converter(table)
+        converter = Converter(table, columns := self._columns(table))
         names = [name for name in given.column_names if name != ROW_ID]
         new = pa.table({name: converter.column(name, given[name].combine_chunks()) for name in names})
-        kept = self._other_columns(table, names)
+        kept = _other_columns(table, columns, names)
         return self._update(table, new, self._find(table, kept, wanted))
 
     def merge(
@@ -280,12 +280,6 @@ class Transaction:
 
     def _columns(self, table: str) -> dict[str, str]:
         return self._describe(table, self.id, None).columns | self._added.get(table, {})
-
-    def _other_columns(self, table: str, names: Iterable[str]) -> list[str]:
-        given = {name.lower() for name in names}
-        if not given:
-            raise invalid("an update needs at least one column to set", table=table)
-        return [name for name in self._columns(table) if name not in given]
 
     def _converter(self, table: str) -> Converter:
         return Converter(table, self._columns(table))
@@ -356,6 +350,13 @@ class Transaction:
                         writer.insert(batch)
                     count += len(old)
         return count
+
+
+def _other_columns(table: str, columns: Iterable[str], names: Iterable[str]) -> list[str]:
+    given = {name.lower() for name in names}
+    if not given:
+        raise invalid("an update needs at least one column to set", table=table)
+    return [name for name in columns if name not in given]
 
 
 def _unless_empty(items: Iterable[T]) -> Iterator[T] | None:
