@@ -123,8 +123,10 @@ absl::Status PartitionWriter::OpenDataFile(int32_t bucket, DataFile* file) {
     file->acid = std::move(writer);
   } else {
     file->path = fs::JoinPath(data_dir_, acid::BucketFileName(bucket));
+    orc::WriterOptions options = orc_;
+    if (!uses_budget_) options.budget = nullptr;
     SKEP_ASSIGN_OR_RETURN(file->acid,
-                          orc::CreateAcidWriter(fs_, file->path, target_.schema.columns, orc_));
+                          orc::CreateAcidWriter(fs_, file->path, target_.schema.columns, options));
   }
   return absl::OkStatus();
 }
@@ -167,6 +169,13 @@ absl::Status PartitionWriter::Insert(const std::shared_ptr<arrow::RecordBatch>& 
                 .current_write_id = target_.write_id.value()}}};
   return format::RenumberRow(file.acid->Append(batch),
                              [first](int64_t row) { return row - first; });
+}
+
+absl::Status PartitionWriter::WriteOnlyFile(const std::shared_ptr<arrow::RecordBatch>& rows,
+                                            WriteSummary* summary) {
+  uses_budget_ = false;
+  SKEP_RETURN_IF_ERROR(Insert(rows, 0));
+  return CloseBucket(0, summary);
 }
 
 void PartitionWriter::Adopt(StagedFile file) {

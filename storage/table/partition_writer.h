@@ -49,6 +49,10 @@ class PartitionWriter {
 
   // The row in the metadata of a value's error is an index into `rows`.
   absl::Status Insert(const std::shared_ptr<arrow::RecordBatch>& rows, int32_t bucket);
+  // Writes the only data file of an ACID delta or base. It does not use the statement's memory
+  // budget, so several writers may do this at once.
+  absl::Status WriteOnlyFile(const std::shared_ptr<arrow::RecordBatch>& rows,
+                             WriteSummary* summary);
   bool IsOpen(int32_t bucket) const { return inserts_.contains(bucket); }
   // Completes the open file of `bucket`, which can take no more rows then.
   absl::Status CloseBucket(int32_t bucket, WriteSummary* summary);
@@ -106,6 +110,7 @@ class PartitionWriter {
   std::string data_dir_;                 // the delta or base
   std::map<int32_t, DataFile> inserts_;  // the open files, by bucket
   bool has_inserts_ = false;
+  bool uses_budget_ = true;
   bool sealed_ = false;
   bool dropped_ = false;
   int32_t loaded_files_ = 0;

@@ -33,6 +33,15 @@ namespace {
 
 // A file number is the index of the partition's writer times this, plus the bucket.
 constexpr int64_t kFilesPerPartition = int64_t{1} << 32;
+constexpr size_t kMaxCollectedFiles = 128;
+constexpr ParallelLimit kSmallFiles{.threads = 8, .min_count = 16};
+
+void AddCounts(const WriteSummary& part, WriteSummary* summary) {
+  summary->inserted += part.inserted;
+  summary->deleted += part.deleted;
+  summary->files += part.files;
+  summary->bytes += part.bytes;
+}
 
 absl::Status Refuse(ErrorReason reason, const WriteTarget& target, std::string_view why) {
   return MakeError(
@@ -306,18 +315,42 @@ absl::Status StatementWriter::WriteDeferred(WriteSummary* summary) {
   }
   SKEP_RETURN_IF_ERROR(ForEachInParallel(
       waiting.size(), [&](size_t i) { return writers_[waiting[i]]->DataDirectory().status(); }));
-  PartitionWriter* writer = nullptr;
+  // Partitions whose rows come in one piece are collected, and written in parallel.
+  const bool collects = target_.kind == TableKind::kFullAcid && !target_.batch &&
+                        !target_.schema.bucketing.bucketed();
+  std::vector<std::pair<PartitionWriter*, format::BatchPtr>> collected;
+  const auto write_collected = [&] {
+    std::vector<WriteSummary> parts(collected.size());
+    absl::Status status = ParallelFor(kSmallFiles, parts.size(), [&](size_t i) {
+      const auto scope = PostponeSyncs();
+      return collected[i].first->WriteOnlyFile(collected[i].second, &parts[i]);
+    });
+    for (const WriteSummary& part : parts) AddCounts(part, summary);
+    collected.clear();
+    return status;
+  };
+  PartitionWriter* writer = nullptr;  // of the open file
   int32_t bucket = 0;
   const auto close = [&] {
-    return writer == nullptr ? absl::OkStatus() : writer->CloseBucket(bucket, summary);
+    return writer ? std::exchange(writer, nullptr)->CloseBucket(bucket, summary) : absl::OkStatus();
   };
   SKEP_RETURN_IF_ERROR(sorter_->Drain([&](int64_t file, const format::BatchPtr& rows) {
     PartitionWriter* const next = writers_[file / kFilesPerPartition].get();
     if (next != writer || file % kFilesPerPartition != bucket) SKEP_RETURN_IF_ERROR(close());
-    writer = next;
     bucket = static_cast<int32_t>(file % kFilesPerPartition);
+    if (!collected.empty() && collected.back().first == next) {
+      SKEP_RETURN_IF_ERROR(next->Insert(collected.back().second, bucket));
+      collected.pop_back();
+      SKEP_RETURN_IF_ERROR(write_collected());
+    } else if (collects && writer == nullptr) {
+      if (collected.size() == kMaxCollectedFiles) SKEP_RETURN_IF_ERROR(write_collected());
+      collected.emplace_back(next, rows);
+      return absl::OkStatus();
+    }
+    writer = next;
     return writer->Insert(rows, bucket);
   }));
+  SKEP_RETURN_IF_ERROR(write_collected());
   return close();
 }
 
@@ -470,9 +503,7 @@ absl::StatusOr<WriteSummary> StatementWriter::Close() {
   SKEP_RETURN_IF_ERROR(
       ForEachInParallel(writers_.size(), [&](size_t i) { return writers_[i]->SealDirectories(); }));
   for (const auto& [partition, index] : writer_index_) {
-    summary.deleted += parts[index].deleted;
-    summary.files += parts[index].files;
-    summary.bytes += parts[index].bytes;
+    AddCounts(parts[index], &summary);
     TakeWritten(partition, &summary);
   }
   SKEP_RETURN_IF_ERROR(SyncParents());

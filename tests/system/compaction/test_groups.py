@@ -16,8 +16,7 @@ PARTITIONS = 40
 
 class GroupTest(SqlTest):
     def fill(self):
-        table = self.new_name()
-        self.ctl("create", "table", table, "--columns", "k int", "--partitioned-by", "p int")
+        table = self.create("k int", "--partitioned-by", "p int")
         rows = [{"k": k, "p": k % PARTITIONS} for k in range(3 * PARTITIONS)]
         self.insert(table, rows[:PARTITIONS])
         self.insert(table, rows[PARTITIONS:])
@@ -50,6 +49,16 @@ class GroupTest(SqlTest):
                 wait_for(lambda table=table: self.states(table) == {"SUCCEEDED": PARTITIONS}, "the compactions")
                 self.assert_rows(table, rows)
                 self.assertIn(" 0 problems", self.ctl("check", self.location(table)))
+
+    def test_writes_to_more_partitions_than_stay_open(self):
+        table = self.create("k int, note string", "--partitioned-by", "p int")
+        sizes = [30_000 if p % 97 == 96 else 1 + p % 5 for p in range(300)]  # the large ones come in several pieces
+        lines = [f"{k},{k:050},{p}\n" for k in range(max(sizes)) for p in range(300) if k < sizes[p]]
+        self.ctl("ingest", table, self.file("k,note,p\n" + "".join(lines), ".csv"))
+        self.assertIn(f"{len(lines)} rows updated", self.said(f"UPDATE {table} SET k = k + 1").replace(",", ""))
+        self.assertEqual(self.sql(f"SELECT p, count(*), sum(k) FROM {table} GROUP BY p ORDER BY p"),
+                         [[p, size, size * (size + 1) // 2] for p, size in enumerate(sizes)])
+        self.assertEqual(len(self.data_files(self.location(table))), 3 * len(sizes))
 
     def test_a_damaged_partition_fails_alone(self):
         table, rows = self.fill()
