@@ -232,6 +232,28 @@ TEST(Compact, EnqueuesEachPartition) {
       << "the server adds that it was asked for by hand";
 }
 
+TEST(Compact, DoesNotPollEachOfMany) {
+  CompactWorld world;
+  world.MakePartitioned();
+  world.server.On<v1::ListPartitionsRequest>([](const auto&, auto& answer) {
+    for (int i = 0; i < 300; ++i) answer.add_partitions("p=" + std::to_string(i));
+    return Ok();
+  });
+  world.server.On<v1::ListCompactionsRequest>([&world](const auto&, auto& answer) {
+    for (int64_t id = 1; id < world.next_id; ++id) {
+      v1::Compaction& one = *answer.add_compactions();
+      one.set_compaction_id(id);
+      one.set_state(id == 50 ? v1::COMPACTION_STATE_FAILED : v1::COMPACTION_STATE_SUCCEEDED);
+    }
+    return Ok();
+  });
+  EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
+  EXPECT_THAT(world.err, HasSubstr("compaction 50: failed"));
+  EXPECT_THAT(world.err, HasSubstr("compaction 311: succeeded"));
+  EXPECT_EQ(world.asked, 5);
+  EXPECT_EQ(world.server.RequestsOf<v1::ListCompactionsRequest>().size(), 1u);
+}
+
 TEST(Compact, IsNoErrorWhereOneIsQueuedAlready) {
   CompactWorld world;
   world.server.On<Enqueue>([](const auto&, auto& answer) {
