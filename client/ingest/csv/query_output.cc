@@ -91,6 +91,8 @@ std::optional<int64_t> ParseRowCount(std::string_view line) {
                                            " row selected.",
                                            " Zeilen betroffen)",
                                            " Zeile betroffen)",
+                                           " row(s) affected)",
+                                           " Zeile(n) betroffen)",
                                            " lignes affectées)",
                                            " ligne affectée)",
                                            " filas afectadas)",

@@ -56,6 +56,8 @@ bool IsLabelOfTotals(std::string_view field) {
                              [](auto word) { return std::ranges::count(kWords, word) > 0; });
 }
 
+bool IsGap(std::string_view field) { return field.size() <= 4 && IsWordForNull(field); }
+
 // The odds against meeting this sum by chance: 125 for 12.50 and for 12,500.
 double OddsOf(double sum) {
   int64_t digits = std::llround(std::min(std::abs(sum) * 100, 1e15));
@@ -87,15 +89,20 @@ bool Totals::Groups::Add(double value, uint64_t gaps, bool has_one_label) {
   return false;
 }
 
-void Totals::Tally::Add(std::string_view field) {
+bool Totals::Tally::Add(std::string_view field, bool after_gap) {
   if (last) above = {above[0] + (*last)[0], above[1] + (*last)[1]};
   last = AmountOf(field);
   if (!last) {
-    nulls += field.size() <= 4 && IsWordForNull(field);
-    return;
+    nulls += IsGap(field);
+    return IsGap(field);
   }
   terms += (*last)[0] != 0;
   has_negatives |= (*last)[0] < 0;
+  if (after_gap && (*last)[0] != 0) {
+    in_gaps = {in_gaps[0] + (*last)[0], in_gaps[1] + (*last)[1]};
+    ++terms_in_gaps;
+  }
+  return false;
 }
 
 bool Totals::Tally::IsSum(double times, double tolerance) const {
@@ -115,6 +122,21 @@ bool Totals::Tally::IsSumOnTop() const {
   return terms > 2 && all.IsSum(2, is_estimate ? 0.25 : kRounding);
 }
 
+bool Totals::Tally::IsSumInGaps() const {
+  if (is_estimate) return false;
+  for (const size_t mark : {0, 1}) {
+    const double others = above[mark] + last.value_or(Amount())[mark] - in_gaps[mark];
+    const double levels = std::round(in_gaps[mark] / others);
+    // Each level has clearly fewer rows than the data, and small numbers add up by chance.
+    if (OddsOf(others) >= kOddsOfGap && levels >= 1 && levels <= 3 &&
+        1.5 * static_cast<double>(terms_in_gaps) <=
+            levels * static_cast<double>(terms - terms_in_gaps) &&
+        std::abs(in_gaps[mark] / others - levels) < kExact)
+      return true;
+  }
+  return false;
+}
+
 void Totals::Absorb(const Totals& sample) {
   for (size_t i = 0; i < tallies_.size(); ++i) {
     Tally& tally = tallies_[i];
@@ -132,8 +154,7 @@ void Totals::Absorb(const Totals& sample) {
 bool Totals::EndsGroup(Fields fields) {
   if (tallies_[0].is_estimate) return false;
   uint64_t gaps = 0;
-  for (const std::string_view field : fields)
-    gaps = gaps * 3 + (field.size() <= 4 && IsWordForNull(field));
+  for (const std::string_view field : fields) gaps = gaps * 3 + IsGap(field);
   const auto is_number = [](const Tally& tally) { return tally.last.has_value(); };
   const bool has_one_label =
       !is_number(tallies_[0]) && std::all_of(tallies_.begin() + 1, tallies_.end(), is_number);
@@ -155,7 +176,8 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     const Tally& tally = tallies_[i];
     most_terms = std::max(most_terms, tally.terms);
     if (!tally.last) {
-      if (fields[i].starts_with("=SUM(") && tally.terms > 1) return RowVerdict::kTotals;
+      if (fields[i].starts_with(label.empty() ? "=SUM" : "=") && tally.terms > 1)
+        return RowVerdict::kTotals;
       const bool is_null = IsWordForNull(fields[i]);
       nulls += is_null;
       gap |= is_null && tally.nulls == 1;
@@ -185,16 +207,18 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     return label.find(' ') == std::string_view::npos ? RowVerdict::kTotalsIfLast
                                                      : RowVerdict::kTotals;
   doubt |= (!label.empty() && gap && most_terms > 2) || exact_terms >= 6;
-  return doubt ? RowVerdict::kTotalsIfLast : RowVerdict::kData;
+  if (doubt) return RowVerdict::kTotalsIfLast;
+  return std::ranges::any_of(tallies_, &Tally::IsSumInGaps) ? RowVerdict::kTotalsInGaps
+                                                            : RowVerdict::kData;
 }
 
 RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
   if (++rows_ % kRowsPerSample != 0 && is_sample_ && !(tallies_.size() == 1 && fields[0].empty()))
     return RowVerdict::kData;
   fields = fields.first(std::min(fields.size(), tallies_.size()));
-  bool has_sum = false;
+  bool has_sum = false, after_gap = false;
   for (size_t i = 0; i < fields.size(); ++i) {
-    tallies_[i].Add(fields[i]);
+    after_gap |= tallies_[i].Add(fields[i], after_gap);
     has_sum |= tallies_[i].IsSum(1, kLabelledRounding);
   }
   if (is_sample_) return RowVerdict::kData;

@@ -21,7 +21,8 @@ enum class RowVerdict {
   kSubtotals,
   kTotalsIfLast,
   kGrandTotals,
-  kTotalsOnTop
+  kTotalsOnTop,
+  kTotalsInGaps
 };
 
 // Finds the rows that hold sums of other rows. Thread-compatible.
@@ -68,16 +69,21 @@ class Totals {
     std::optional<Amount> last;  // unless it is no number
     std::optional<Amount> top;   // in a first row that has a label
     int64_t terms = 0;           // other than zero, with the last row
+    Amount in_gaps = {};         // the sum of the rows that have a gap further left
+    int64_t terms_in_gaps = 0;
     int64_t nulls = 0;
     bool has_negatives = false;
     bool is_estimate = false;
     std::array<Groups, 2> groups = {};
 
-    void Add(std::string_view field);
+    // Returns whether the field is a gap.
+    bool Add(std::string_view field, bool after_gap);
     // Whether the rows above add up to `times` the last.
     bool IsSum(double times, double tolerance) const;
     // Whether the rows below add up to `top`.
     bool IsSumOnTop() const;
+    // Whether the rows with gaps repeat the sum of the others, as those of ROLLUP do in any order.
+    bool IsSumInGaps() const;
   };
 
   bool EndsGroup(Fields fields);

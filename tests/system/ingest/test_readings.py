@@ -1,6 +1,7 @@
 """An input with one reading loads. One with several stops, and each option that the error names gives its reading."""
 
 import gzip
+import random
 import shlex
 import subprocess
 
@@ -199,7 +200,7 @@ class RowsThatAreNoData(ReadingTest):
             "region,city,sum\nEast,a,12.5\nEast,b,3\nEast,,15.5\nWest,c,7\nWest,,7\n,,22.5\n",
             "labels,amount\nEast,25\nann,10\nbob,15\nWest,7\ncy,7\nGrand Total,32\n",
             "name,amount\na,100.00\nb,(15.50)\nc,8.00\nTotal,92.50\n", "name;amount\na;10,00\nb;15,50-\nc;8,00\nSumme;2,50\n",
-            "name,n\na,104\nb,251\nc,377\nTotal,733\n", "name,n\na,1.33\nb,1.33\nc,1.33\nTotal,4.00\n", "name,n\na,1\nb,2\nAll,=SUM(B2:B3)\n",
+            "name,n\na,104\nb,251\nc,377\nTotal,733\n", "name,n\na,1.33\nb,1.33\nc,1.33\nTotal,4.00\n", "name,n\na,1\nb,2\nAll,=B2+B3\n",
             "name,share\na,50%\nb,30%\nc,20%\nTotal,100%\n"]])
 
     def test_totals_that_are_not_the_last_row(self):
@@ -218,6 +219,13 @@ class RowsThatAreNoData(ReadingTest):
         small = [[name, n] for name, n in zip("abcdefg", [1, 2, 3, 4, 1, 5, 2])]
         self.check_loads([(NEW, header + "".join(",".join(map(str, row)) + "\n" for row in rows), rows)
                           for header, rows in [("account,side,amount\n", journal), ("name,n\n", small)]])
+
+    def test_the_rows_of_a_rollup_in_any_order(self):
+        rows = ["E,a,110", "E,b,225", "W,a,140", "W,b,57", "N,c,9", "E,,335", "W,NULL,197", "N,,9", ",,541"]
+        for seed in range(6):
+            lines = random.Random(seed).sample(rows[:9 - seed % 2], 9 - seed % 2)
+            self.check_stops([(NEW, "region,item,sum\n" + "\n".join(lines) + "\n", "--keep-all-rows", {})])
+        self.check_loads([(NEW, "note,n\n,10\na,10\n,10\nb,10\n", [[None, 10], ["a", 10], [None, 10], ["b", 10]])])
 
     def test_more_rows_than_the_client_has_counted(self):
         text = "s\n-\none\nline\ntwo\n\n(2 rows affected)\n"
