@@ -346,9 +346,8 @@ std::vector<std::tuple<int64_t, bool, bool>> Compact(
   using Pending = client::PendingCompaction;
   const auto session = handle.Get();
   const auto joins = on_wait ? Pending::Joins::kUnstarted : Pending::Joins::kSufficient;
-  auto compactions = Transformed(partitions, [&](const std::string& partition) {
-    return Check(Pending::Enqueue(*session, {NameOf(table), partition, kind}, joins));
-  });
+  std::vector<Pending> compactions;
+  Check(Pending::EnqueueAll(*session, {NameOf(table), "", kind}, partitions, joins, &compactions));
   const auto keep_waiting = [&](const Pending& one) {
     (*on_wait)(one.reply().compaction_id(), one.is_own());
     return absl::OkStatus();

@@ -302,8 +302,10 @@ class Session:
 
         results = []
         on_wait = check_deadline if wait else None
-        for id, is_own, succeeded in self._native.compact(table, partitions, native_kind, on_wait):
-            results.append(info := self.compaction(id))
+        outcomes = self._native.compact(table, partitions, native_kind, on_wait)
+        listed = {info.id: info for info in self.compactions(table)} if len(outcomes) > 1 else {}
+        for id, is_own, succeeded in outcomes:
+            results.append(info := listed.get(id) or self.compaction(id))
             if not is_own:
                 raise _unfinished(info, kind, is_own)
             if wait and not succeeded:
