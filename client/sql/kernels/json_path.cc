@@ -144,6 +144,11 @@ std::string NumberAsJava(std::string_view number) {
 
 // Without blanks, and with each key once: at its first place, and with its last value.
 void AppendCompact(std::string_view value, std::string& out) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '\\'; };
+  if (value[0] == '"' && std::ranges::all_of(value, is_plain)) {
+    out += value;
+    return;
+  }
   if (value[0] == '"') return format::AppendJsonString(TextOfString(value), &out);
   if (value[0] != '{' && value[0] != '[') {
     out += value[0] > '9' ? std::string(value) : NumberAsJava(value);

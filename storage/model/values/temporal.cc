@@ -18,6 +18,21 @@ void AppendPadded(int64_t value, size_t width, std::string* out) {
   out->append(digits.data(), length);
 }
 
+// Appends three numbers below 100, as in 23:59:00.
+void AppendPairs(int64_t first, int64_t second, int64_t third, char separator, std::string* out) {
+  const auto tens = [](int64_t value) { return static_cast<char>('0' + value / 10); };
+  const auto ones = [](int64_t value) { return static_cast<char>('0' + value % 10); };
+  const char text[] = {tens(first),
+                       ones(first),
+                       separator,
+                       tens(second),
+                       ones(second),
+                       separator,
+                       tens(third),
+                       ones(third)};
+  out->append(text, sizeof(text));
+}
+
 // The number in `text` at [first, first + width), which it must have. Negative unless all are
 // digits.
 int32_t DigitsAt(std::string_view text, size_t first, size_t width) {
@@ -65,11 +80,9 @@ int64_t ParseTimeOfDay(std::string_view text) {
 void AppendDate(int64_t days, std::string* out) {
   const CivilDate date = DateOf(days);
   if (date.year < 0) out->push_back('-');
-  AppendPadded(date.year < 0 ? -date.year : date.year, 4, out);
-  out->push_back('-');
-  AppendPadded(date.month, 2, out);
-  out->push_back('-');
-  AppendPadded(date.day, 2, out);
+  const int64_t year = date.year < 0 ? -date.year : date.year;
+  AppendPadded(year / 100, 2, out);
+  AppendPairs(year % 100, date.month, date.day, '-', out);
 }
 
 void AppendTimestamp(WallTime time, std::string* out) {
@@ -78,11 +91,7 @@ void AppendTimestamp(WallTime time, std::string* out) {
   const int64_t seconds = of_day / kMicrosPerSecond;
   AppendDate(day, out);
   out->push_back(' ');
-  AppendPadded(seconds / 3600, 2, out);
-  out->push_back(':');
-  AppendPadded(seconds / 60 % 60, 2, out);
-  out->push_back(':');
-  AppendPadded(seconds % 60, 2, out);
+  AppendPairs(seconds / 3600, seconds / 60 % 60, seconds % 60, ':', out);
   const int64_t nanos = of_day % kMicrosPerSecond * 1000 + time.sub;
   if (nanos == 0) return;
   out->push_back('.');
