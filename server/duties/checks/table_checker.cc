@@ -85,10 +85,8 @@ void TableChecker::Begin(const state::State& state, TableId table) {
       running_.contains(table))
     return;
   const RunningCheck& check = running_[table] = {Target{*target}};
-  const bool is_large = state.catalog().PartitionCount(table) > options_.many_partitions;
-  if (is_large && options_.scan_keys && fs::IsOnS3(target->location))
-    ScanKeys(check.target, state.files().StoredPartitions(table));
-  const bool may_admit = is_large && condition.awaits_check() && options_.is_store_current;
+  const bool may_admit = condition.awaits_check() && options_.is_store_current &&
+                         state.catalog().PartitionCount(table) > options_.many_partitions;
   executor_.Post([this, may_admit, target = check.target] {
     if (may_admit && options_.is_store_current(target.location) && fs_.Stat(target.location).ok()) {
       InLoop(target, [this, table = target.id](state::State& now, state::Now) {
@@ -105,6 +103,8 @@ bool TableChecker::Await(const state::State& state,
   const auto found = running_.find(need.table);
   if (stopped_ || found == running_.end()) return false;
   RunningCheck& check = found->second;
+  // A writer that names its partitions needs few requests, which the scan would only delay.
+  if (!need.partitions || need.use == CheckNeed::Use::kRead) ScanKeys(state, check);
   if (IsMetByPartition(need, state.files().ConditionOf(need.table))) {
     std::vector<std::string> added;
     for (const std::string& partition : *need.partitions) {
@@ -143,11 +143,15 @@ void TableChecker::List(const Target& target,
 
 // Usually ends the check long before Descend would. That runs meanwhile, because it admits readers
 // early, and because the number of keys is not known in advance. It also reports any failure.
-void TableChecker::ScanKeys(const Target& target, std::vector<std::string> partitions) {
+void TableChecker::ScanKeys(const state::State& state, RunningCheck& check) {
   constexpr size_t kKeysPerFile = 3;  // with its directory's marker and _orc_acid_version
-  if (std::cmp_greater(target.files, kMaxKeysPerPartition * partitions.size() / kKeysPerFile))
+  const Target& target = check.target;
+  const size_t count = state.catalog().PartitionCount(target.id);
+  if (std::exchange(check.has_tried_scan, true) || !options_.scan_keys ||
+      !fs::IsOnS3(target.location) || count <= options_.many_partitions ||
+      std::cmp_greater(target.files, kMaxKeysPerPartition * count / kKeysPerFile))
     return;
-  executor_.Post([this, target, partitions = std::move(partitions)] {
+  executor_.Post([this, target, partitions = state.files().StoredPartitions(target.id)] {
     if (!fs_.Stat(target.location).ok()) return;  // a scan notices no missing directory or root
     auto survey = SurveyByKeys(options_.scan_keys, target, partitions, *target.has_ended);
     if (survey.ok()) Judge(target, std::move(survey), Concluding(target.id));
@@ -185,6 +189,7 @@ void TableChecker::Descend(const Target& target,
 void TableChecker::CheckLeaves(const state::State& state,
                                const Target& target,
                                std::vector<std::string> all) {
+  ScanKeys(state, running_.at(target.id));
   const TableName& name = state.catalog().FindTable(target.id)->name;
   if (all.size() <= options_.many_partitions)
     return Check(target, std::move(all), Concluding(target.id));

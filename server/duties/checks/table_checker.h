@@ -85,13 +85,14 @@ class TableChecker {
     Target target;
     std::map<std::string, bool> asked = {};  // partitions, and whether each has passed
     std::vector<std::weak_ptr<Waiter>> waiters = {};
+    bool has_tried_scan = false;
   };
 
   void List(const Target& target,
             std::vector<std::string> directories,
             ParallelLister::Visit visit,
             ParallelLister::Done done);
-  void ScanKeys(const Target& target, std::vector<std::string> partitions);
+  void ScanKeys(const state::State& state, RunningCheck& check);
   void Descend(const Target& target, size_t level, std::vector<std::string> directories);
   void CheckLeaves(const state::State& state, const Target& target, std::vector<std::string> all);
   void CheckAsked(const Target& target, std::vector<std::string> partitions);
