@@ -22,6 +22,7 @@
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
 #include "storage/fs/permissions.h"
+#include "storage/fs/posix/sync_group.h"
 #include "storage/model/names.h"
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/internal_keys.h"
@@ -60,9 +61,13 @@ class TreeCopy {
     return file;
   }
 
+  // With many directories, leaves this thread's syncs to Sync. The target must exist.
+  void PostponeSyncs(size_t directories) { scope_.emplace(syncs_.IfWorthIt(directories), to_); }
+
   absl::Status Sync() {
     for (const std::string& dir : directories_) SKEP_RETURN_IF_ERROR(fs_.SyncDirectory(dir));
-    return absl::OkStatus();
+    scope_.reset();
+    return syncs_.Sync();
   }
 
  private:
@@ -70,6 +75,8 @@ class TreeCopy {
   const std::string from_;
   const std::string to_;
   std::set<std::string> directories_;
+  fs::SyncGroup syncs_;
+  std::optional<fs::SyncGroup::Scope> scope_;
 };
 
 // It must be absent or empty, and not under the mount point of a warehouse root.
@@ -92,12 +99,13 @@ absl::Status CheckIsFree(Session& session, fs::FileSystem& fs, const std::string
 // Copies the files as they are, so row ids and the table's history of write ids are kept.
 class Exporter {
  public:
-  Exporter(fs::FileSystem& fs, const SnapshotScan& scan, const std::string& data_dir)
+  Exporter(fs::FileSystem& fs, SnapshotScan& scan, const std::string& data_dir)
       : fs_(fs),
         table_(scan.table()),
         shown_(scan.write_ids().Shown()),
         data_dir_(data_dir),
         copy_(fs, table_.location, data_dir) {
+    copy_.PostponeSyncs(scan.partitions().size());
     write_ids_.table = table_.name;
     write_ids_.ids.high = scan.write_ids().ids.high;
   }
@@ -217,6 +225,7 @@ absl::Status CopyExport(fs::FileSystem& fs,
                         const std::string& to) {
   TreeCopy copy(fs, from, to);
   SKEP_RETURN_IF_ERROR(copy.AddDirectory(""));
+  copy.PostponeSyncs(manifest.directories.size());
   for (const std::string& dir : manifest.directories) SKEP_RETURN_IF_ERROR(copy.AddDirectory(dir));
   for (const ExportManifest::File& file : manifest.files) {
     const auto copied = copy.AddFile(file.path, file.path);

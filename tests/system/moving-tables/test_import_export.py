@@ -108,6 +108,14 @@ class Warehouse(DaemonTest):
                 other.compact(table, "major")
                 self.assertEqual(len(other.read(table)), 13)
 
+    def test_many_partitions_are_exported_and_imported(self):
+        rows = [{"k": k, "p": k} for k in range(40)]  # enough to be synced together
+        self.ctl("sql", "CREATE TABLE parted (k int) PARTITIONED BY (p int)")
+        self.insert("default.parted", rows)
+        self.ctl("export", "default.parted", self.home / "parted.export")
+        self.ctl("import", self.home / "parted.export", "--as", "default.parted_copy")
+        self.assertCountEqual(self.read("default.parted_copy"), rows)
+
     def test_an_export_leaves_out_what_an_open_stream_has_not_committed(self):
         table, copy = self.create("k int"), self.new_name()
         with subprocess.Popen([SKEPCTL, "ingest", table, "--commit-every", "2", "--batch-size", "9"], env=self.env,
