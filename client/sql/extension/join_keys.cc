@@ -94,13 +94,26 @@ bool StreamsFirstChild(LogicalOperator& op) {
   return std::ranges::any_of(join.conditions, IsEquality) && !PropagatesBuildSide(join.join_type);
 }
 
+// A column of the first child that has the value of `column` in each row of `op`, or `column`.
+duckdb::ColumnBinding EqualProbeColumn(LogicalOperator& op, duckdb::ColumnBinding column) {
+  if (op.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN) return column;
+  const auto& join = op.Cast<duckdb::LogicalComparisonJoin>();
+  for (const duckdb::JoinCondition& keys : join.conditions) {
+    if (join.join_type == JoinType::INNER && IsEquality(keys) && ColumnOf(*keys.right) == column &&
+        keys.left->return_type == keys.right->return_type)
+      return ColumnOf(*keys.left).value_or(column);
+  }
+  return column;
+}
+
 // Follows `column` down to its scans, but only within the join's pipeline: any other might start
 // before the keys are complete.
 void FindReceivers(LogicalOperator& op,
                    duckdb::ColumnBinding column,
                    idx_t keys,
                    KeyReceivers& receivers) {
-  if (StreamsFirstChild(op)) return FindReceivers(*op.children[0], column, keys, receivers);
+  if (StreamsFirstChild(op))
+    return FindReceivers(*op.children[0], EqualProbeColumn(op, column), keys, receivers);
   if (std::ranges::count(op.GetTableIndex(), column.table_index) == 0) return;
   if (PlannedScan* const scan = ScanOf(op)) {
     if (std::cmp_greater(keys, scan->EstimateRows())) return;
@@ -142,11 +155,13 @@ bool IsEquality(const duckdb::JoinCondition& condition) {
 }
 
 void PushDownJoinKeys(LogicalOperator& plan) {
+  if (plan.type == LogicalOperatorType::LOGICAL_COMPARISON_JOIN) {
+    auto& join = plan.Cast<duckdb::LogicalComparisonJoin>();
+    if (IgnoresUnmatchedLeftRows(join.join_type))
+      for (duckdb::JoinCondition& condition : join.conditions) PushDownKey(join, condition);
+  }
+  // Last, because EqualProbeColumn must see the keys below without their function.
   for (const auto& child : plan.children) PushDownJoinKeys(*child);
-  if (plan.type != LogicalOperatorType::LOGICAL_COMPARISON_JOIN) return;
-  auto& join = plan.Cast<duckdb::LogicalComparisonJoin>();
-  if (!IgnoresUnmatchedLeftRows(join.join_type)) return;
-  for (duckdb::JoinCondition& condition : join.conditions) PushDownKey(join, condition);
 }
 
 }  // namespace skep::sql

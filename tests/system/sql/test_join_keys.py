@@ -72,6 +72,22 @@ class JoinKeys(SqlTest):
             queries.append(f"SELECT count(*), sum(x), sum(x * y) FROM (SELECT {x} x, {y} y {star} {dice.choice(keys)} {dice.choice(above)}) q;")
         self.assertEqual(list(zip(queries, self.sql("".join(queries)))), [(query, list(judge.execute(query).fetchone())) for query in queries])
 
+    def test_keys_reach_a_scan_through_an_equal_column(self):
+        self.fill(6000)
+        dice = random.Random(6)
+        queries = []
+        for _ in range(60):
+            left, right = dice.choice([(key, key) for key in ("k", "d", "w", "s", "day")] + [("t", "k"), ("k", "t"), ("d", "t")])
+            join = dice.choice(["JOIN", "JOIN", "JOIN", "LEFT JOIN", "RIGHT JOIN"])
+            compare = dice.choice([f"= b.{right}", f"= b.{right}", f"<=> b.{right}", f"= b.{right} AND a.p <> b.p", f"< b.{right} AND a.k = b.k"])
+            inner = f"SELECT b.{right} v FROM t a {join} few b ON a.{left} {compare}"
+            queries.append(f"""SELECT count(*), sum(k) FROM (SELECT * FROM few WHERE k % 9 = {dice.randrange(10)} OR k < 3) x
+                               WHERE {dice.choice(['', '', 'NOT'])} EXISTS (SELECT 1 FROM ({inner}) y WHERE v {dice.choice(['=', '<=>'])} x.{right});""")
+        expected = self.sql("SET skep.optimizer = false;" + "".join(queries))
+        self.assertEqual(list(zip(queries, self.sql("SET skep.cache.size = 0;" + "".join(queries)))), list(zip(queries, expected)))
+        plan = self.explain("SELECT k FROM few x WHERE p = 1 AND k IN (SELECT b.t FROM t a JOIN few b ON a.t = b.t)")
+        self.assertEqual(plan.count("passed_to_scan"), 2, plan)
+
     def test_joins_in_shares_give_the_rows_of_whole_ones(self):
         self.fill(2000)
         dice = random.Random(3)
