@@ -99,6 +99,7 @@ void FinishPlan(duckdb::OptimizerExtensionInput& input, OperatorPtr& plan) {
   PushDownJoinKeys(*plan);
   PushDownCounts(*plan);
   WidenKeyRanges(*plan);
+  ShareGroupingSets(input.optimizer.binder, *plan);
   BoundLargeAggregates(input.context, *plan);
 }
 

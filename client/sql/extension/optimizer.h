@@ -57,6 +57,8 @@ void PushDownJoinKeys(duckdb::LogicalOperator& plan);
 void PushDownCounts(duckdb::LogicalOperator& plan);
 // Lets joins on consecutive integers use an array.
 void WidenKeyRanges(duckdb::LogicalOperator& plan);
+// Computes the groups of ROLLUP and CUBE from the finest ones, instead of from the rows.
+void ShareGroupingSets(duckdb::Binder& binder, duckdb::LogicalOperator& plan);
 
 double QueryMemory(duckdb::ClientContext& context);
 // An estimate for a table of all rows of `input`.

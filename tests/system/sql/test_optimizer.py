@@ -2,9 +2,11 @@
 
 import sqlite3
 from contextlib import closing
+from random import Random
 
 from query_generator import Generator
 
+from tests.support.harness import json_lines
 from tests.support.sql.sql_harness import SqlTest
 from tests.support.tables.random_tables import seeds
 
@@ -91,6 +93,35 @@ class OptimizerTest(SqlTest):
                 self.sql(f"ALTER TABLE {table} UPDATE STATISTICS SET ('numRows'='{30 * 10 ** (6 + seed % 4)}')")
             for query, rows, found in zip(queries, expected, self.results(queries, "SET skep.memory.limit = 150MiB;"), strict=True):
                 self.assertCountEqual(found, rows, query)
+
+    def test_grouping_sets_that_merge_the_finest_groups_give_the_same_rows(self):
+        dice = Random(1)
+        values = {"a INT": range(3), "b BIGINT": [-2**48, 2**48, 7, 1], "s STRING": ["", "a", "a string that is not inlined"],
+                  "d DECIMAL(7,2)": ["0.01", "-99999.99", "3.33"], "w DECIMAL(30,4)": ["1" * 26 + ".0001", "-0.5"], "n SMALLINT": range(-1500, 1500),
+                  "f DOUBLE": [0.5, 1e6], "day DATE": ["1969-12-31", "2024-02-29"], "flag BOOLEAN": [True, False]}
+        names = [column.split()[0] for column in values]
+        self.sql(f"CREATE TABLE t ({', '.join(values)})")
+        rows = [{name: dice.choice([None, *one]) for name, one in zip(names, values.values())} for _ in range(5000)]
+        self.ctl("ingest", f"{self.database}.t", stdin=json_lines(rows))
+        self.sql("ANALYZE TABLE t COMPUTE STATISTICS FOR COLUMNS")
+        calls = ["count(*)", "count(s)", "count(f)", "min(day)", "max(flag)", "count(DISTINCT a)", "max(s)", "sum(f)", "sum(1)", "min(NULL)"]
+        calls += [f"{function}({name})" for function in ("sum", "avg", "min", "max") for name in "abdwn"]
+        queries = []
+        for _ in range(120):
+            x, y, z = dice.sample([*names, "a + 1"], 3)
+            groups = dice.choice([f"ROLLUP ({x}, {y}, {z})", f"{x}, {y} WITH CUBE", f"ROLLUP ({x}, {y}, {y})",
+                                  f"{x}, {y} GROUPING SETS (({x}, {y}), {y}, {x})", f"{x}, {y} GROUPING SETS ({x}, {y}, ())"])
+            where = dice.choice(["true", "true", "a = 9", "a IS NULL", "n = 5", "false"])
+            query = f"SELECT {x} x, {y} y, grouping__id g, {dice.choice(calls)} u, {dice.choice(calls)} v FROM t WHERE {where}"
+            queries.append(dice.choice([f"{query} GROUP BY {groups}"] * 3 + [
+                f"SELECT (SELECT max(u) FROM ({query} AND t.a = o.k GROUP BY {groups}) q) FROM (SELECT explode(array(1, 9)) k) o"]))
+        for query, found, expected in zip(queries, self.results(queries), self.results(queries, "SET skep.optimizer = false;"), strict=True):
+            self.assertEqual(sorted(map(str, found)), sorted(map(str, expected)), query)
+        steps = {("avg(d), avg(n)", "s"): 2, ("sum(f)", "s"): 1, ("max(s)", "s"): 1, ("avg(d)", "n"): 1}
+        plans = self.results(f"EXPLAIN SELECT {call} FROM t GROUP BY ROLLUP ({key}, a)" for call, key in steps)
+        self.assertEqual([str(plan).count("GROUP_BY") for plan in plans], list(steps.values()))
+        plans = self.results(f"EXPLAIN {query}" for query in queries if query.count("SELECT") == 1)
+        self.assertGreater(sum(str(plan).count("GROUP_BY") == 2 for plan in plans), 10)
 
     def test_known_faults(self):
         for (query, expected), rows in zip(KNOWN_FAULTS.items(), self.results(KNOWN_FAULTS, ROWS), strict=True):
