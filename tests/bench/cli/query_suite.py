@@ -21,10 +21,10 @@ def load_extension(name: str) -> None:
     duckdb.sql(f"LOAD '{next(package.rglob('*.duckdb_extension'))}'")
 
 
-def create_table(skepctl: list[str], table: str, rows: Path) -> None:
+def create_table(skepctl: list[str], table: str, rows: Path, clauses: str = "") -> None:
     columns = duckdb.sql(f"DESCRIBE '{rows}'").fetchall()
     definitions = ", ".join(f"{name} {kind.replace('VARCHAR', 'STRING')}" for name, kind, *_ in columns)
-    run(skepctl, "sql", "-q", f"CREATE TABLE {table} ({definitions})")
+    run(skepctl, "sql", "-q", f"CREATE TABLE {table} ({definitions}) {clauses}")
     run(skepctl, "ingest", f"default.{table}", rows, "--overwrite", "-q")
 
 
