@@ -254,7 +254,7 @@ def _convert_scalars(array: pa.Array, to: HiveType) -> pa.Array:
         case "date" if pa.types.is_date64(source):
             return array.cast(pa.date32())
         case "string" if pa.types.is_large_string(source) and array.nbytes < 2**31:  # the writer would copy them one by one
-            return pa.concat_arrays([array]).cast(pa.string())  # a slice may begin beyond 2 GiB
+            return _to_string(array)
         case "char" | "varchar" if pa.types.is_string(source) or pa.types.is_large_string(source):
             text = pc.utf8_rtrim(array, " ") if to.kind == "char" else array
             limit = to.sizes[0]
@@ -264,6 +264,15 @@ def _convert_scalars(array: pa.Array, to: HiveType) -> pa.Array:
         case _hive_types.ZONED_TIMESTAMP if pa.types.is_timestamp(source) and not source.tz:
             raise ValueError("it holds instants, but the values have no time zone; give them one")
     return array
+
+
+def _to_string(large: pa.Array) -> pa.Array:
+    """Shares the text if it can. Arrow's cast would also convert the offsets before a slice, which may begin beyond 2 GiB."""
+    if len(large) == 0 or large.null_count > 0 or large.get_total_buffer_size() >= 2**31:
+        return pa.concat_arrays([large]).cast(pa.string())
+    _, offsets, text = large.buffers()
+    narrow = pa.Array.from_buffers(pa.int64(), len(large) + 1, [None, offsets], offset=large.offset).cast(pa.int32())
+    return pa.Array.from_buffers(pa.string(), len(large), [None, narrow.buffers()[1], text])
 
 
 def _to_float32(doubles: pa.Array) -> pa.Array:

@@ -246,6 +246,11 @@ class ValueTest(FrameTest):
         self.session.write(table, pd.DataFrame({"v": [decimal.Decimal("12345.5")]}), mode="append")
         self.assertEqual(self.rows(table), [("1.5",), ("12345.5",)])
 
+    def test_slices_of_large_strings_keep_their_values(self):
+        texts = pa.array(["", "", "ab", "ü", "", None, "z"], pa.large_string())
+        for part in texts[:2], texts[2:5], texts[3:]:
+            self.assertEqual([row["v"] for row in self.read(self.made({"v": part}))], part.to_pylist())
+
     def test_a_sum_from_duckdb_fits_a_bigint(self):
         table = self.table({"k": "bigint"})
         self.session.write(table, duckdb.sql(f"SELECT sum(x) AS k FROM (VALUES ({2**62}), (1)) t(x)"), mode="append")
