@@ -78,8 +78,11 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
     const auto start = [](const auto&) { return absl::OkStatus(); };
     const auto add = [&](const table::ScanBatch& batch, const std::string&) {
       const auto ids = std::static_pointer_cast<arrow::Int64Array>(batch.rows->column(0));
-      for (int64_t i = 0; i < ids->length(); ++i)
-        visit({{batch.write_id[i]}, {batch.bucket[i]}, {batch.row_id[i]}}, ids->Value(i));
+      for (int64_t i = 0; i < ids->length(); ++i) {
+        client::RowIds id;  // the rows of an insert-only table have none
+        if (!batch.row_id.empty()) id = {{batch.write_id[i]}, {batch.bucket[i]}, {batch.row_id[i]}};
+        visit(id, ids->Value(i));
+      }
       return absl::OkStatus();
     };
     return client::ReadRows(txn_, fs, kOrders, {.needs_row_ids = true}, {start, add});

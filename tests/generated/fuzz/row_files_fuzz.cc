@@ -82,7 +82,7 @@ enum OptionBit : uint8_t {
 
 absl::Status ReadIngestInput(const std::string& path, bool json, uint8_t bits) {
   const int choice = (bits & kEscapes) >> 5;
-  const ingest::SourceOptions options{
+  ingest::SourceOptions options{
       {.encoding = (bits & kLatin1) != 0 ? "ISO-8859-1" : "",
        .header = (bits & kNoHeader) == 0,
        .quoting = (bits & kNoQuoting) == 0,
@@ -91,6 +91,8 @@ absl::Status ReadIngestInput(const std::string& path, bool json, uint8_t bits) {
        .binary = static_cast<ingest::BinaryEncoding>(choice == 0 ? 0 : choice + 1),
        .keep_blank_rows = (bits & kMerging) != 0,
        .skip_footer = (bits & kIgnoreExtra) != 0 ? choice : 0}};
+  ingest::LoadState load;
+  options.load = &load;
   const auto open = [&]() -> absl::StatusOr<std::unique_ptr<ingest::RowSource>> {
     SKEP_ASSIGN_OR_RETURN(auto input, ingest::TextInput::Open(path, options.encoding));
     SKEP_RETURN_IF_ERROR(input->FillSample(4096, 1));
