@@ -204,6 +204,48 @@ bool VectorReader::AppendTo(idx_t row, format::ColumnBuilder& builder) const {
   }
 }
 
+// What DuckDB holds for a null is arbitrary.
+template <class ValueAt>
+std::shared_ptr<arrow::Buffer> VectorReader::BufferOf(idx_t size, const ValueAt& value_at) const {
+  std::vector<decltype(value_at(0))> values(size);
+  for (idx_t row = 0; row < size; ++row) {
+    if (!IsNull(row)) values[row] = value_at(row);
+  }
+  return arrow::Buffer::FromVector(std::move(values));
+}
+
+bool VectorReader::AddTimeFields(idx_t size, arrow::ArrayData& data) const {
+  bool fits = true;
+  std::vector<int16_t> nanos(size);
+  const auto micros = BufferOf(size, [&](idx_t row) {
+    const std::optional<WallTime> time = ToWallTime(Integer(row));
+    fits &= time.has_value();
+    nanos[row] = time ? time->sub : int16_t{0};
+    return time ? time->us : 0;
+  });
+  for (const auto& buffer : {micros, arrow::Buffer::FromVector(std::move(nanos))}) {
+    const auto& field = format::TimestampStorage()->fields()[data.child_data.size()];
+    data.child_data.push_back(
+        arrow::ArrayData::Make(field->type(), data.length, {nullptr, buffer}, 0));
+  }
+  return fits;
+}
+
+bool VectorReader::AddTextBuffers(idx_t size, arrow::ArrayData& data) const {
+  std::vector<int32_t> offsets(size + 1);
+  size_t bytes = 0;
+  for (idx_t row = 0; row < size; ++row)
+    offsets[row + 1] = static_cast<int32_t>(bytes += IsNull(row) ? 0 : Text(row).size());
+  if (bytes > INT32_MAX) return false;
+  std::string text(bytes, '\0');
+  for (idx_t row = 0; row < size; ++row) {
+    if (!IsNull(row)) std::ranges::copy(Text(row), text.data() + offsets[row]);
+  }
+  data.buffers.push_back(arrow::Buffer::FromVector(std::move(offsets)));
+  data.buffers.push_back(arrow::Buffer::FromString(std::move(text)));
+  return true;
+}
+
 std::shared_ptr<arrow::ArrayData> VectorReader::ToArray(
     idx_t size, const std::shared_ptr<arrow::DataType>& type) const {
   const auto length = static_cast<int64_t>(size);
@@ -211,17 +253,9 @@ std::shared_ptr<arrow::ArrayData> VectorReader::ToArray(
   if (validity_ != nullptr)
     valid = arrow::Buffer::FromVector(std::vector(validity_, validity_ + (size + 63) / 64));
   const auto data = arrow::ArrayData::Make(type, length, {valid});
-  // What DuckDB holds for a null is arbitrary.
-  const auto buffer_of = [&](const auto& value_at) {
-    std::vector<decltype(value_at(0))> values(size);
-    for (idx_t row = 0; row < size; ++row) {
-      if (!IsNull(row)) values[row] = value_at(row);
-    }
-    return arrow::Buffer::FromVector(std::move(values));
-  };
   bool fits = true;
   if (kind_ == TypeKind::kInt || kind_ == TypeKind::kFloat || kind_ == TypeKind::kDate) {
-    data->buffers.push_back(buffer_of([&](idx_t row) {
+    data->buffers.push_back(BufferOf(size, [&](idx_t row) {
       int32_t bits = 0;
       std::memcpy(&bits, static_cast<const char*>(data_) + row * sizeof(bits), sizeof(bits));
       fits &= kind_ != TypeKind::kDate || (bits >= kMinDay && bits <= kMaxDay);
@@ -229,42 +263,21 @@ std::shared_ptr<arrow::ArrayData> VectorReader::ToArray(
     }));
   } else if (kind_ == TypeKind::kBigint) {
     data->buffers.push_back(
-        buffer_of([&](idx_t row) { return static_cast<const int64_t*>(data_)[row]; }));
+        BufferOf(size, [&](idx_t row) { return static_cast<const int64_t*>(data_)[row]; }));
   } else if (kind_ == TypeKind::kDouble) {
-    data->buffers.push_back(buffer_of([&](idx_t row) { return Real(row); }));
+    data->buffers.push_back(BufferOf(size, [&](idx_t row) { return Real(row); }));
   } else if (kind_ == TypeKind::kDecimal) {
     const Int128 limit = FromDecimal128(arrow::BasicDecimal128::GetScaleMultiplier(
         static_cast<const arrow::DecimalType&>(*type).precision()));
-    data->buffers.push_back(buffer_of([&](idx_t row) {
+    data->buffers.push_back(BufferOf(size, [&](idx_t row) {
       const Int128 value = Integer(row);
       fits &= value < limit && value > -limit;
       return value;
     }));
   } else if (kind_ == TypeKind::kTimestamp || kind_ == TypeKind::kTimestampLocalTz) {
-    std::vector<int16_t> nanos(size);
-    const auto micros = buffer_of([&](idx_t row) {
-      const std::optional<WallTime> time = ToWallTime(Integer(row));
-      fits &= time.has_value();
-      nanos[row] = time ? time->sub : int16_t{0};
-      return time ? time->us : 0;
-    });
-    for (const auto& buffer : {micros, arrow::Buffer::FromVector(std::move(nanos))}) {
-      const auto& field = format::TimestampStorage()->fields()[data->child_data.size()];
-      data->child_data.push_back(
-          arrow::ArrayData::Make(field->type(), length, {nullptr, buffer}, 0));
-    }
+    fits = AddTimeFields(size, *data);
   } else if (kind_ == TypeKind::kString || kind_ == TypeKind::kBinary) {
-    std::vector<int32_t> offsets(size + 1);
-    size_t bytes = 0;
-    for (idx_t row = 0; row < size; ++row)
-      offsets[row + 1] = static_cast<int32_t>(bytes += IsNull(row) ? 0 : Text(row).size());
-    if (bytes > INT32_MAX) return nullptr;
-    std::string text(bytes, '\0');
-    for (idx_t row = 0; row < size; ++row) {
-      if (!IsNull(row)) std::ranges::copy(Text(row), text.data() + offsets[row]);
-    }
-    data->buffers.push_back(arrow::Buffer::FromVector(std::move(offsets)));
-    data->buffers.push_back(arrow::Buffer::FromString(std::move(text)));
+    fits = AddTextBuffers(size, *data);
   } else {
     return nullptr;
   }

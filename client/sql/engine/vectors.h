@@ -60,6 +60,11 @@ class VectorReader {
  private:
   double Real(idx_t row) const;
   std::string_view Text(idx_t row) const;
+  template <class ValueAt>
+  std::shared_ptr<arrow::Buffer> BufferOf(idx_t size, const ValueAt& value_at) const;
+  // These two return false if the values do not fit.
+  bool AddTimeFields(idx_t size, arrow::ArrayData& data) const;
+  bool AddTextBuffers(idx_t size, arrow::ArrayData& data) const;
   bool AppendNested(idx_t row, format::ColumnBuilder& builder) const;
 
   TypeKind kind_;

@@ -51,7 +51,11 @@ class JsonScanner {
            (*at_ == ' ' || *at_ == '\n' || *at_ == '\t' || *at_ == '\r'))
       ++at_;
   }
-  bool TryByte(char byte) { return *at_ == byte && (++at_, true); }
+  bool TryByte(char byte) {
+    if (*at_ != byte) return false;
+    ++at_;
+    return true;
+  }
   bool Try(char symbol) { return TryByte(symbol) || (SkipBlanks(), TryByte(symbol)); }
   bool TryWord(std::string_view word) {
     return std::string_view(at_, end_).starts_with(word) && (at_ += word.size(), true);
@@ -77,10 +81,11 @@ class JsonScanner {
     const char* at = start + 1;
     int bits = 0;
     for (; at < end_ && *at != '"'; ++at) {
-      if (*at == '\\' &&
-          (++at == end_ ||
-           (*at == 'u' && !(end_ - at > 4 && std::all_of(at + 1, at + 5, absl::ascii_isxdigit)))))
-        return false;
+      if (*at == '\\') {
+        if (++at == end_) return false;
+        if (*at == 'u' && !(end_ - at > 4 && std::all_of(at + 1, at + 5, absl::ascii_isxdigit)))
+          return false;
+      }
       bits |= *at;
     }
     at_ = at + 1;

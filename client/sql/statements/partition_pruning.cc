@@ -62,7 +62,7 @@ absl::StatusOr<std::set<std::string>> ChoosePartitions(Engine& engine,
                                                        std::vector<std::string> partitions) {
   for (const std::string& query : queries) {
     if (partitions.empty()) break;
-    const absl::Status status = NarrowPartitions(engine, table, query, partitions);
+    absl::Status status = NarrowPartitions(engine, table, query, partitions);
     if (absl::IsCancelled(status)) return status;
   }
   return std::set(partitions.begin(), partitions.end());

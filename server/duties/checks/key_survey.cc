@@ -40,7 +40,7 @@ absl::StatusOr<TableSurvey> SurveyByKeys(const KeyScan& scan,
     absl::Mutex mutex;
     TableSurvey survey;
     size_t keys = 0;
-    const absl::Status status = ParallelFor(kRemoteRequests, ranges, [&](size_t i) {
+    absl::Status status = ParallelFor(kRemoteRequests, ranges, [&](size_t i) {
       std::string before = i == 0 ? "" : bound(i);
       const std::string last = i + 1 == ranges ? "" : bound(i + 1);
       absl::Status problem;

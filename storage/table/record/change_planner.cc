@@ -108,6 +108,27 @@ class OldFiles {
   std::map<int32_t, Bucket> buckets_;
 };
 
+std::set<int64_t> HighestIdsOfOutputs(const PastDirectories& directories) {
+  std::set<int64_t> ids;
+  for (const acid::AcidDir& dir : directories.dirs()) {
+    if (directories.IsOutput(dir)) ids.insert(dir.name.max_write_id);
+  }
+  return ids;
+}
+
+// An overwrite deletes all rows and inserts all that are left.
+absl::Status AddOverwrite(const CommittedVersion& version,
+                          const WriteIdSnapshot& before,
+                          const WriteIdSnapshot& after,
+                          const ChangePlanner::OpenScan& open,
+                          std::vector<PlannedChange>& changes) {
+  SKEP_ASSIGN_OR_RETURN(const auto added, open(after, std::nullopt));
+  SKEP_ASSIGN_OR_RETURN(const auto replaced, open(before, std::nullopt));
+  changes.push_back({version, false, after, added->pieces()});
+  changes.push_back({version, true, after, replaced->pieces()});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ChangePlanner> ChangePlanner::Make(const std::vector<CommittedVersion>& versions,
@@ -134,16 +155,10 @@ absl::StatusOr<ChangePlanner> ChangePlanner::Make(const std::vector<CommittedVer
   return planner;
 }
 
-absl::StatusOr<std::vector<PlannedChange>> ChangePlanner::Plan(fs::FileSystem& fs,
-                                                               const PastDirectories& directories,
-                                                               const OpenScan& open) const {
-  std::map<std::pair<int64_t, int64_t>, acid::Selection> written;  // by version and write id
-  std::set<int64_t> outputs;                                       // their highest write ids
+ChangePlanner::Writes ChangePlanner::WritesIn(const PastDirectories& directories) const {
+  Writes written;
   for (const acid::AcidDir& dir : directories.dirs()) {
-    if (directories.IsOutput(dir)) {
-      outputs.insert(dir.name.max_write_id);
-      continue;
-    }
+    if (directories.IsOutput(dir)) continue;
     for (auto step = steps_.lower_bound(dir.name.min_write_id);
          step != steps_.upper_bound(dir.name.max_write_id);
          ++step) {
@@ -152,10 +167,17 @@ absl::StatusOr<std::vector<PlannedChange>> ChangePlanner::Plan(fs::FileSystem& f
           dir;
     }
   }
+  return written;
+}
+
+absl::StatusOr<std::vector<PlannedChange>> ChangePlanner::Plan(fs::FileSystem& fs,
+                                                               const PastDirectories& directories,
+                                                               const OpenScan& open) const {
+  const std::set<int64_t> outputs = HighestIdsOfOutputs(directories);
   std::vector<PlannedChange> changes;
   std::optional<OldFiles> old;
   auto next_output = outputs.end();
-  for (const auto& [key, own] : written) {
+  for (const auto& [key, own] : WritesIn(directories)) {
     const int64_t write_id = key.second;
     const Step& step = steps_.at(write_id);
     WriteIdSnapshot after = last_;
@@ -163,11 +185,8 @@ absl::StatusOr<std::vector<PlannedChange>> ChangePlanner::Plan(fs::FileSystem& f
     after.ids.open = step.open;
     WriteIdSnapshot before = after;
     UndoVersion(step.version, before.ids);
-    if (own.base) {  // an overwrite deletes all rows and inserts all that are left
-      SKEP_ASSIGN_OR_RETURN(const auto added, open(after, std::nullopt));
-      SKEP_ASSIGN_OR_RETURN(const auto replaced, open(before, std::nullopt));
-      changes.push_back({step.version, false, after, added->pieces()});
-      changes.push_back({step.version, true, after, replaced->pieces()});
+    if (own.base) {
+      SKEP_RETURN_IF_ERROR(AddOverwrite(step.version, before, after, open, changes));
       old.reset();
       continue;
     }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -47,6 +48,10 @@ class ChangePlanner {
     int64_t high = 0;
     std::vector<int64_t> open = {};
   };
+
+  using Writes = std::map<std::pair<int64_t, int64_t>, acid::Selection>;  // by version and write id
+
+  Writes WritesIn(const PastDirectories& directories) const;
 
   WriteIdSnapshot last_;
   std::map<int64_t, Step> steps_;  // by write id

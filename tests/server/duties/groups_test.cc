@@ -78,7 +78,8 @@ class GroupTest : public ::testing::Test {
           world_.fs, dir, delta, {{.write_id = id.value(), .row_id = 0, .id = i, .status = "new"}});
       const std::string file = delta + "/bucket_00000";
       commit.write_set[0].writes.push_back(
-          {.partition = Partition(i), .files = {{file, world_.fs.Stat(dir + "/" + file)->size}}});
+          {.partition = Partition(i),
+           .files = {{file, world_.fs.Stat(fs::JoinPath(dir, file))->size}}});
     }
     ASSERT_THAT(world_.port
                     .Do([&](state::State& state, state::Now now, state::Unit& unit) {

@@ -18,7 +18,7 @@
 namespace skep::duties {
 namespace {
 
-KeyScan ScanOf(std::vector<std::string> keys, bool heeds_start = true) {
+KeyScan ScanOf(const std::vector<std::string>& keys, bool heeds_start = true) {
   return [=](const std::string&, const std::string& after, const auto& visit) {
     for (const std::string& key : keys) {
       if ((!heeds_start || key > after) && !visit(key)) break;
