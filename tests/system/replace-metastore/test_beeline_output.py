@@ -64,5 +64,6 @@ class BeelineOutput(EndpointTest):
             for form, (_, options) in FORMS.items():
                 with self.subTest(form, seed=seed, columns=columns):
                     copy = self.create(f"{columns}, z {INSTANT}")
-                    self.ctl("ingest", copy, self.beeline(form, query), "--null", "NULL", "--escapes", "none", "--keep-blank-rows", *options)
+                    self.ctl("ingest", copy, self.beeline(form, query), "--null", "NULL", "--escapes", "none", "--keep-blank-rows",
+                             "--binary", "text", *options)
                     self.assertEqual(self.read(copy), expected)
