@@ -9,10 +9,7 @@
 namespace skep::sql {
 
 std::optional<WallTime> ToWallTime(Int128 nanoseconds) {
-  // Division is much faster with 64 bits.
-  const auto narrow = static_cast<int64_t>(nanoseconds);
-  const Int128 us =
-      narrow == nanoseconds && narrow >= 0 ? narrow / 1000 : FloorDivide(nanoseconds, 1000);
+  const Int128 us = FloorDivide(nanoseconds, 1000);
   if (us < kMinWallMicros || us > kMaxWallMicros) return std::nullopt;
   return WallTime{static_cast<int64_t>(us), static_cast<int16_t>(nanoseconds - us * 1000)};
 }

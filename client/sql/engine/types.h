@@ -61,7 +61,10 @@ inline HiveType ListType(const HiveType& element) {
 inline Int128 FromDecimal128(const arrow::BasicDecimal128& value) {
   return Int128{value.high_bits()} << 64 | value.low_bits();
 }
-inline Int128 FloorDivide(Int128 value, Int128 positive) {
+inline Int128 FloorDivide(Int128 value, int64_t positive) {
+  // Division is several times faster with 64 bits, which hold any time from 1678 to 2261.
+  const auto narrow = static_cast<int64_t>(value);
+  if (narrow == value) return skep::FloorDivide(narrow, positive);
   return value / positive - (value % positive < 0 ? 1 : 0);
 }
 // nullopt outside the years 1 to 9999.

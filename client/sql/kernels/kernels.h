@@ -28,12 +28,6 @@ inline Computed Error(std::string message, Scalar* result) {
   return Computed::kError;
 }
 
-// FloorDivide, which is several times faster for a value of 64 bits: any time from 1678 to 2261.
-inline Int128 WholeUnits(Int128 value, int64_t unit) {
-  const auto narrow = static_cast<int64_t>(value);
-  return narrow == value ? skep::FloorDivide(narrow, unit) : FloorDivide(value, unit);
-}
-
 // regex.cc
 Computed Like(Arguments arguments, Scalar* result);
 Computed Rlike(Arguments arguments, Scalar* result);

@@ -189,7 +189,7 @@ void AppendField(const Field& field, const LocalTime& time, std::string& out) {
 int64_t SecondsInZone(int64_t local, const TimeZone& zone) {
   if (zone.is_utc()) return local;
   return static_cast<int64_t>(
-      WholeUnits(zone.ToInstant(Int128{local} * kNanosPerSecond), kNanosPerSecond));
+      FloorDivide(zone.ToInstant(Int128{local} * kNanosPerSecond), kNanosPerSecond));
 }
 
 // Reads a text field by field. Letters may be in any case.
@@ -319,7 +319,7 @@ Kernel FormatTime(const TimeZone& zone, int64_t unit) {
     if (!pattern.ok()) return Error(MessageOf(pattern.status()), result);
     const Int128 instant = arguments[0].integer * unit;
     const Int128 local = utc ? instant : zone.ToLocal(instant);
-    const Int128 days = WholeUnits(local, kNanosPerDay);
+    const Int128 days = FloorDivide(local, kNanosPerDay);
     const auto nanos = static_cast<int64_t>(local - days * kNanosPerDay);
     const LocalTime time{
         static_cast<int64_t>(days), nanos / kNanosPerSecond, nanos % kNanosPerSecond};

@@ -225,7 +225,7 @@ std::string ScalarText(const Scalar& value, const HiveType& type) {
       return text;
     case TypeKind::kTimestamp:
     case TypeKind::kTimestampLocalTz: {
-      const Int128 us = kernels::WholeUnits(value.integer, 1000);
+      const Int128 us = FloorDivide(value.integer, 1000);
       const auto sub = static_cast<int16_t>(value.integer - us * 1000);
       AppendTimestamp({static_cast<int64_t>(us), sub}, &text);
       return text;
