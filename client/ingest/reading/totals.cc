@@ -17,6 +17,7 @@ constexpr double kLabelledRounding = 0.05;  // the same after a word such as Tot
 constexpr double kExact = 1e-12;
 constexpr double kLongOdds = 1e5;
 constexpr double kOddsOfGap = 100;
+constexpr double kLeastOddsOfRollup = 100;
 
 // A number or an amount of money, read with a decimal point and with a comma.
 std::optional<std::array<double, 2>> AmountOf(std::string_view text) {
@@ -93,8 +94,9 @@ bool Totals::Tally::Add(std::string_view field, bool after_gap) {
   if (last) above = {above[0] + (*last)[0], above[1] + (*last)[1]};
   last = AmountOf(field);
   if (!last) {
-    nulls += IsGap(field);
-    return IsGap(field);
+    const bool is_gap = IsGap(field);
+    nulls += is_gap;
+    return is_gap;
   }
   terms += (*last)[0] != 0;
   has_negatives |= (*last)[0] < 0;
@@ -128,7 +130,7 @@ bool Totals::Tally::IsSumInGaps() const {
     const double others = above[mark] + last.value_or(Amount())[mark] - in_gaps[mark];
     const double levels = std::round(in_gaps[mark] / others);
     // Each level has clearly fewer rows than the data, and small numbers add up by chance.
-    if (OddsOf(others) >= kOddsOfGap && levels >= 1 && levels <= 3 &&
+    if (OddsOf(others) >= kLeastOddsOfRollup && levels >= 1 && levels <= 3 &&
         1.5 * static_cast<double>(terms_in_gaps) <=
             levels * static_cast<double>(terms - terms_in_gaps) &&
         std::abs(in_gaps[mark] / others - levels) < kExact)
