@@ -193,9 +193,10 @@ class JsonSource final : public TextSource {
 
   TextInput& input() override { return *input_; }
   int64_t lines() const override { return line_; }
-  void Absorb(const TextSource& fork, size_t bytes) override {
+  bool Absorb(const TextSource& fork, size_t bytes) override {
     line_ += fork.lines();
     input_->Consume(bytes);
+    return true;
   }
 
   std::unique_ptr<TextSource> Fork(std::unique_ptr<TextInput> input,

@@ -122,15 +122,18 @@ class ParallelSource final : public RowSource {
     source_->input().FillAhead((kPartsAtOnce + 1) * part_bytes_);
     std::vector<TextPart> parts = CutAtLineBreaks(source_->RowText(), part_bytes_);
     const TaskRunner runner{AvailableCores(), absl::OkStatus};
-    const bool all_parsed =
+    bool all_parsed =
         runner.Run(parts.size(), [&](const auto& task) { return Parse(parts[task.index]); }).ok();
     for (TextPart& part : parts) {
-      if (!part.parsed) break;
+      const int64_t lines_before = source_->lines();
+      if (!part.parsed || !source_->Absorb(*part.fork, part.text.size())) {
+        all_parsed = false;
+        break;
+      }
       for (ParsedBatch& batch : part.batches) {
-        for (int64_t& line : batch.places.numbers) line += source_->lines();
+        for (int64_t& line : batch.places.numbers) line += lines_before;
         ready_.push_back(std::move(batch));
       }
-      source_->Absorb(*part.fork, part.text.size());
     }
     serial_batches_ = all_parsed ? 0 : std::min(2 * serial_batches_ + 1, kMaxSerialBatches);
     serial_until_ = source_->lines() + serial_batches_ * format::kReadBatchRows;

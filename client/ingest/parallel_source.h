@@ -17,8 +17,9 @@ class TextSource : public RowSource {
   virtual std::string_view RowText() { return input().text(); }
   // How many have been consumed.
   virtual int64_t lines() const = 0;
-  // Consumes the `bytes` of text that `fork` has parsed.
-  virtual void Absorb(const TextSource& fork, size_t bytes) = 0;
+  // Consumes the `bytes` of text that `fork` has parsed, or returns false if they must be parsed
+  // here.
+  virtual bool Absorb(const TextSource& fork, size_t bytes) = 0;
 
   // After Start: a source that reads `input` as this one would if it came next, and counts its
   // lines from the first. `options` must outlive it. Thread-safe.

@@ -106,11 +106,12 @@ class CsvSource final : public TextSource {
                                 : input_->text();
   }
   int64_t lines() const override { return line_ - 1; }
-  void Absorb(const TextSource& fork, size_t bytes) override {
-    filter_->Absorb(*static_cast<const CsvSource&>(fork).filter_);
+  bool Absorb(const TextSource& fork, size_t bytes) override {
+    if (!filter_->Absorb(*static_cast<const CsvSource&>(fork).filter_)) return false;
     line_ += fork.lines();
     row_count_ += static_cast<const CsvSource&>(fork).row_count_;
     input_->Consume(bytes);
+    return true;
   }
 
   std::unique_ptr<TextSource> Fork(std::unique_ptr<TextInput> input,

@@ -47,7 +47,7 @@ RowFilter::RowFilter(const Reading& reading,
 
 RowFilter RowFilter::Fork(const Reading& reading) const {
   RowFilter fork(reading, options_, names_, has_key_);
-  fork.totals_.Sample();
+  fork.totals_.OnlyAddUp();
   return fork;
 }
 

@@ -27,7 +27,7 @@ class RowFilter {
             bool has_key);
   // For a later part of the text, whose rows are then counted by Absorb.
   RowFilter Fork(const Reading& reading) const;
-  void Absorb(const RowFilter& fork) { totals_.Absorb(fork.totals_); }
+  bool Absorb(const RowFilter& fork) { return totals_.Absorb(fork.totals_); }
 
   // `text` without the lines at its end that are no rows or, unless `at_end`, may prove to be none.
   std::string_view WithoutFooter(std::string_view text, bool at_end) const;

@@ -11,10 +11,10 @@
 namespace skep::ingest {
 namespace {
 
-constexpr int64_t kRowsPerSample = 61;
 constexpr double kRounding = 1e-3;          // how far the sum of rounded terms may be off
 constexpr double kLabelledRounding = 0.05;  // the same after a word such as Total
 constexpr double kExact = 1e-12;
+constexpr double kOutstanding = 20;  // times the mean size of a field's numbers
 constexpr double kLongOdds = 1e5;
 constexpr double kOddsOfGap = 100;
 constexpr double kLeastOddsOfRollup = 100;
@@ -90,8 +90,28 @@ bool Totals::Groups::Add(double value, uint64_t gaps, bool has_one_label) {
   return false;
 }
 
+bool Totals::Groups::MayEndWithin(double sum, double largest, double ordinary) const {
+  return std::ranges::any_of(open_, [&](const Group& group) {
+    const bool at_subtotal = largest > ordinary && 2 * largest >= std::abs(group.sum);
+    const double missing = 2 * group.first - group.sum;  // if it has begun with its subtotal
+    return at_subtotal ||
+           (std::abs(group.first) > ordinary && missing / sum > 0 && missing / sum < 1 + kRounding);
+  });
+}
+
+void Totals::Groups::AddUp(double sum, int64_t terms) {
+  for (Group& group : open_) {
+    group.sum += sum;
+    group.size += terms;
+  }
+}
+
+Totals::Amount Totals::Tally::Sum() const {
+  return last ? Amount{above[0] + (*last)[0], above[1] + (*last)[1]} : above;
+}
+
 bool Totals::Tally::Add(std::string_view field, bool after_gap) {
-  if (last) above = {above[0] + (*last)[0], above[1] + (*last)[1]};
+  above = Sum();
   last = AmountOf(field);
   if (!last) {
     const bool is_gap = IsGap(field);
@@ -109,25 +129,19 @@ bool Totals::Tally::Add(std::string_view field, bool after_gap) {
 
 bool Totals::Tally::IsSum(double times, double tolerance) const {
   const auto matches = [&](size_t mark) {
-    // No ordinary row of so many comes near their sum.
-    if (is_estimate) {
-      const double share = (*last)[mark] / above[mark];
-      return terms > 1000 && !has_negatives && share > 0.25 && share < 4;
-    }
     return std::abs(times * (*last)[mark] - above[mark]) < std::abs(above[mark]) * tolerance;
   };
   return last && (matches(0) || matches(1));
 }
 
 bool Totals::Tally::IsSumOnTop() const {
-  const Tally all{.above = {above[0] + (*last)[0], above[1] + (*last)[1]}, .last = top};
-  return terms > 2 && all.IsSum(2, is_estimate ? 0.25 : kRounding);
+  const Tally all{.above = Sum(), .last = top};
+  return terms > 2 && all.IsSum(2, kRounding);
 }
 
 bool Totals::Tally::IsSumInGaps() const {
-  if (is_estimate) return false;
   for (const size_t mark : {0, 1}) {
-    const double others = above[mark] + last.value_or(Amount())[mark] - in_gaps[mark];
+    const double others = Sum()[mark] - in_gaps[mark];
     const double levels = std::round(in_gaps[mark] / others);
     // Each level has clearly fewer rows than the data, and small numbers add up by chance.
     if (OddsOf(others) >= kLeastOddsOfRollup && levels >= 1 && levels <= 3 &&
@@ -139,22 +153,46 @@ bool Totals::Tally::IsSumInGaps() const {
   return false;
 }
 
-void Totals::Absorb(const Totals& sample) {
+bool Totals::Absorb(const Totals& part) {
+  for (size_t i = 0; i < tallies_.size(); ++i) {
+    const Tally& later = part.tallies_[i];
+    for (size_t mark = 0; mark < 2 && later.terms > 0; ++mark) {
+      const double ordinary =
+          later.sum_of_sizes[mark] * std::min(kOutstanding / static_cast<double>(part.rows_), 0.25);
+      if (tallies_[i].groups[mark].MayEndWithin(later.Sum()[mark], later.largest[mark], ordinary))
+        return false;
+    }
+  }
   for (size_t i = 0; i < tallies_.size(); ++i) {
     Tally& tally = tallies_[i];
-    const Tally& later = sample.tallies_[i];
-    for (const size_t mark : {0, 1})
-      tally.above[mark] +=
-          kRowsPerSample * (later.above[mark] + later.last.value_or(Amount())[mark]);
-    tally.terms += kRowsPerSample * later.terms;
-    tally.is_estimate = true;
+    const Tally& later = part.tallies_[i];
+    for (const size_t mark : {0, 1}) {
+      tally.above[mark] += later.Sum()[mark];
+      tally.in_gaps[mark] += later.in_gaps[mark];
+      tally.groups[mark].AddUp(later.Sum()[mark], later.terms);
+    }
+    tally.terms += later.terms;
+    tally.terms_in_gaps += later.terms_in_gaps;
     tally.nulls += later.nulls;
     tally.has_negatives |= later.has_negatives;
+  }
+  return true;
+}
+
+void Totals::AddUp(Fields fields) {
+  bool after_gap = false;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    Tally& tally = tallies_[i];
+    after_gap |= tally.Add(fields[i], after_gap);
+    for (size_t mark = 0; mark < 2 && tally.last; ++mark) {
+      const double size = std::abs((*tally.last)[mark]);
+      tally.largest[mark] = std::max(tally.largest[mark], size);
+      tally.sum_of_sizes[mark] += size;
+    }
   }
 }
 
 bool Totals::EndsGroup(Fields fields) {
-  if (tallies_[0].is_estimate) return false;
   uint64_t gaps = 0;
   for (const std::string_view field : fields) gaps = gaps * 3 + IsGap(field);
   const auto is_number = [](const Tally& tally) { return tally.last.has_value(); };
@@ -191,13 +229,12 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
       if (tally.IsSum(1, kLabelledRounding) && tally.terms > 2) return RowVerdict::kTotals;
       ++labelled_numbers;
       labelled_sums += is_sum;
-      doubt |= tally.is_estimate;
     }
     doubt |=
         is_sum && gap && tally.terms > 2 && (tally.terms > 3 || std::abs((*tally.last)[1]) >= 10);
     // Each level of subtotals counts the rows once more.
     for (const int64_t levels : {2, 3})
-      if ((!label.empty() || nulls >= levels) && !tally.is_estimate && tally.terms > 2 * levels &&
+      if ((!label.empty() || nulls >= levels) && tally.terms > 2 * levels &&
           tally.IsSum(static_cast<double>(levels), kRounding))
         return RowVerdict::kGrandTotals;
     if (tally.IsSumOnTop()) return RowVerdict::kTotalsOnTop;
@@ -215,15 +252,14 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
 }
 
 RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
-  if (++rows_ % kRowsPerSample != 0 && is_sample_ && !(tallies_.size() == 1 && fields[0].empty()))
-    return RowVerdict::kData;
+  ++rows_;
   fields = fields.first(std::min(fields.size(), tallies_.size()));
-  bool has_sum = false, after_gap = false;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    after_gap |= tallies_[i].Add(fields[i], after_gap);
-    has_sum |= tallies_[i].IsSum(1, kLabelledRounding);
-  }
-  if (is_sample_) return RowVerdict::kData;
+  AddUp(fields);
+  if (only_adds_up_) return RowVerdict::kData;
+  const bool has_sum =
+      std::any_of(tallies_.begin(), tallies_.begin() + std::ssize(fields), [](const Tally& tally) {
+        return tally.IsSum(1, kLabelledRounding);
+      });
   if (rows_ == 1) {
     const size_t label = std::ranges::find_if(fields, IsLabelOfTotals) - fields.begin();
     for (size_t i = label; i < fields.size(); ++i) tallies_[i].top = tallies_[i].last;

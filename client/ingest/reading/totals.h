@@ -30,10 +30,11 @@ class Totals {
  public:
   explicit Totals(size_t fields) : tallies_(fields) {}
 
-  // For a later part of the text. Adding up all rows would slow a load by a third, so it takes a
-  // sample and finds nothing. After Absorb, the sums are estimates.
-  void Sample() { is_sample_ = true; }
-  void Absorb(const Totals& sample);
+  // For a later part of the text, whose rows are only added up.
+  void OnlyAddUp() { only_adds_up_ = true; }
+  // Takes the sums of that part. Returns false, and changes nothing, if it may hold totals. Its
+  // rows must then be judged here.
+  bool Absorb(const Totals& part);
 
   // Is given each row in turn.
   RowVerdict Judge(Fields fields, bool may_be_last);
@@ -47,6 +48,10 @@ class Totals {
    public:
     // `gaps` stands for the row's blank fields. Returns whether the groups are too many for chance.
     bool Add(double value, uint64_t gaps, bool has_one_label);
+    // Whether a group may end within further numbers, which have this sum and this largest size. A
+    // group that is still open after a thousand rows has a subtotal of more than `ordinary`.
+    bool MayEndWithin(double sum, double largest, double ordinary) const;
+    void AddUp(double sum, int64_t terms);
 
    private:
     struct Group {
@@ -73,11 +78,13 @@ class Totals {
     int64_t terms_in_gaps = 0;
     int64_t nulls = 0;
     bool has_negatives = false;
-    bool is_estimate = false;
+    Amount largest = {};  // size
+    Amount sum_of_sizes = {};
     std::array<Groups, 2> groups = {};
 
     // Returns whether the field is a gap.
     bool Add(std::string_view field, bool after_gap);
+    Amount Sum() const;
     // Whether the rows above add up to `times` the last.
     bool IsSum(double times, double tolerance) const;
     // Whether the rows below add up to `top`.
@@ -86,12 +93,13 @@ class Totals {
     bool IsSumInGaps() const;
   };
 
+  void AddUp(Fields fields);
   bool EndsGroup(Fields fields);
   RowVerdict JudgeSums(Fields fields) const;
 
   std::vector<Tally> tallies_;
   int64_t rows_ = 0;
-  bool is_sample_ = false;
+  bool only_adds_up_ = false;
 };
 
 }  // namespace skep::ingest

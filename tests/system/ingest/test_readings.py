@@ -227,6 +227,28 @@ class RowsThatAreNoData(ReadingTest):
             self.check_stops([(NEW, "region,item,sum\n" + "\n".join(lines) + "\n", "--keep-all-rows", {})])
         self.check_loads([(NEW, "note,n\n,10\na,10\n,10\nb,10\n", [[None, 10], ["a", 10], [None, 10], ["b", 10]])])
 
+    def test_totals_far_from_both_ends_of_a_large_file(self):
+        dice = random.Random(1)
+        groups = [[dice.randrange(-2000, 90_000) for _ in range(rows)] for rows in (21_000, 1_500, 34_000, 18_000)]
+
+        def text(before="", after="", last=""):
+            def total(form, number):
+                return form and form.format(number, sum(groups[number]) / 100) + "\n"
+
+            parts = [total(before, n) + "".join(f"r{n},item {i},{cents / 100:.2f}\n" for i, cents in enumerate(group))
+                     + total(after if n < 3 else last, n) for n, group in enumerate(groups)]
+            return self.file("region,item,amount\n" + "".join(parts))
+
+        for options in ["--create"], []:
+            for place, path in [("line 21002", text(after="r{},Total,{:.2f}")), ("line 22503", text(after="r{},,{:.2f}")),
+                                ("line 22503", text(before="r{},,{:.2f}"))]:
+                table = self.new_name() if options else self.create("region string, item string, amount double")
+                self.assertIn("--keep-all-rows", self.fails(place, "ingest", table, path, *options))
+        self.ctl("ingest", table, path, "--keep-all-rows")
+        groups[2][9_000] = 10**12  # large, but no sum
+        self.ctl("ingest", table, text())
+        self.assertEqual(len(self.read(table)), 2 * sum(map(len, groups)) + len(groups))
+
     def test_more_rows_than_the_client_has_counted(self):
         text = "s\n-\none\nline\ntwo\n\n(2 rows affected)\n"
         self.check_stops([("s string", text, "has 3 rows", {"--skip-footer 1": [["one"], ["line"], ["two"]]}, "--null", "NULL")])
