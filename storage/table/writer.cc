@@ -189,7 +189,7 @@ absl::Status StatementWriter::Declare() {
 
 fs::SyncGroup::Scope StatementWriter::PostponeSyncs() {
   // Readers of a batch rely on the order of its syncs.
-  return {target_.batch ? nullptr : syncs_.IfWorthIt(writers_.size()), target_.location};
+  return {target_.batch ? nullptr : syncs_.ForDirectories(writers_.size()), target_.location};
 }
 
 absl::Status StatementWriter::ForEachInParallel(size_t count,

@@ -169,7 +169,7 @@ class StatementWriter {
   absl::Status Declare();
   std::string DirectoryOf(const std::string& partition) const;
   absl::Status CheckGivenPartition(const std::string& partition) const;
-  // With many partitions, leaves this thread's syncs to `syncs_`.
+  // Leaves this thread's syncs to `syncs_`.
   fs::SyncGroup::Scope PostponeSyncs();
   absl::Status ForEachInParallel(size_t count, const std::function<absl::Status(size_t)>& work);
   absl::Status SyncParents();

@@ -93,6 +93,32 @@ int MakeDirectoryIgnoringUmask(const PathAt& path, mode_t mode, bool may_chmod) 
   return error;
 }
 
+void InheritAccess(const PathAt& path,
+                   const UniqueFd& fd,
+                   const UniqueFd& dir_fd,
+                   const struct stat& parent) {
+  struct stat entry{};
+  if (!fd.is_open() || ::fstat(fd.get(), &entry) != 0)
+    return WarnNotInherited(path, errno, "check its group and mode");
+  const bool is_directory = S_ISDIR(entry.st_mode);
+  const int group_error = InheritOwnership(fd, entry, parent);
+  mode_t mode = InheritedMode(parent.st_mode, is_directory);
+  const mode_t group_only = mode & S_IRWXG & ~(mode << 3);
+  if (group_error != 0 && group_only != 0) {
+    WarnNotInherited(path,
+                     group_error,
+                     "add this user to the table's group, or chmod g+s " + ParentPath(path.path()));
+    mode &= ~group_only;
+  }
+  if (HasDefaultAcl(dir_fd)) return;
+  // Copying an ACL copies the directory's execute bits too.
+  const bool copied_acl = group_error == 0 && CopyAccessAcl(dir_fd, fd);
+  const bool needs_chmod = (entry.st_mode & 07777) != mode || (copied_acl && !is_directory);
+  if (needs_chmod && ::fchmod(fd.get(), mode) != 0) {
+    WarnNotInherited(path, errno, "check that the table's users can access it");
+  }
+}
+
 }  // namespace
 
 int MakeDirectoryLikeParent(const PathAt& path) {
@@ -104,41 +130,22 @@ int MakeDirectoryLikeParent(const PathAt& path) {
   // here.
   const mode_t mode = HasDefaultAcl(dir) ? 0777 : InheritedMode(parent.st_mode, true) & ~S_ISGID;
   const int error = MakeDirectoryIgnoringUmask(path, mode, (parent.st_mode & S_ISGID) == 0);
-  if (error == 0) InheritParentAccess(path);
-  return error;
+  if (error != 0) return error;
+  // Another user of the parent may have replaced the new directory with a link.
+  const UniqueFd made(RetryOnEintr([&] {
+    return ::openat(
+        dir.get(), BaseName(path.path()).c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  }));
+  InheritAccess(path, made, dir, parent);
+  return 0;
 }
 
-void InheritParentAccess(const PathAt& path) {
-  const std::string dir = ParentPath(path.path());
-  const std::string name = BaseName(path.path());
-  const UniqueFd dir_fd = OpenParent(path);
-  if (!dir_fd.is_open()) return WarnNotInherited(path, errno, "make its directory readable");
-  const UniqueFd fd(RetryOnEintr([&] {
-    return ::openat(dir_fd.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  }));
+void InheritParentAccess(const PathAt& path, const UniqueFd& file) {
+  const UniqueFd dir = OpenParent(path);
   struct stat parent{};
-  struct stat entry{};
-  if (!fd.is_open() || ::fstat(dir_fd.get(), &parent) != 0 || ::fstat(fd.get(), &entry) != 0) {
-    return WarnNotInherited(path, errno, "check its group and mode");
-  }
-  // Another user of the directory may have replaced the new file with a link to an existing one.
-  const bool is_directory = S_ISDIR(entry.st_mode);
-  if (!is_directory && (entry.st_nlink > 1 || entry.st_size != 0)) return;
-
-  const int group_error = InheritOwnership(fd, entry, parent);
-  mode_t mode = InheritedMode(parent.st_mode, is_directory);
-  const mode_t group_only = mode & S_IRWXG & ~(mode << 3);
-  if (group_error != 0 && group_only != 0) {
-    WarnNotInherited(path, group_error, "add this user to the table's group, or chmod g+s " + dir);
-    mode &= ~group_only;
-  }
-  if (HasDefaultAcl(dir_fd)) return;
-  // Copying an ACL copies the directory's execute bits too.
-  const bool copied_acl = group_error == 0 && CopyAccessAcl(dir_fd, fd);
-  const bool needs_chmod = (entry.st_mode & 07777) != mode || (copied_acl && !is_directory);
-  if (needs_chmod && ::fchmod(fd.get(), mode) != 0) {
-    WarnNotInherited(path, errno, "check that the table's users can access it");
-  }
+  if (!dir.is_open() || ::fstat(dir.get(), &parent) != 0)
+    return WarnNotInherited(path, errno, "make its directory readable");
+  InheritAccess(path, file, dir, parent);
 }
 
 Permissions PermissionsOf(const std::string& path, const struct stat& info) {

@@ -13,7 +13,8 @@ namespace skep::fs {
 // Like mkdir(2) followed by InheritParentAccess. Returns 0 or an errno.
 int MakeDirectoryLikeParent(const PathAt& path);
 
-// Applies the parent directory's access rules to `path`, which the caller has just created:
+// Applies the parent directory's access rules to `file`, which the caller has just created at
+// `path`:
 //
 // - The group is the parent's. If the process is root, so is the owner.
 // - A directory gets the parent's mode. A file gets its read and write bits, but in a sticky
@@ -22,7 +23,7 @@ int MakeDirectoryLikeParent(const PathAt& path);
 // - If the group cannot be set, the group that the entry has gets no more access than others.
 //
 // Some filesystems have no Unix permissions, so a failure is logged and is not an error.
-void InheritParentAccess(const PathAt& path);
+void InheritParentAccess(const PathAt& path, const UniqueFd& file);
 
 // For FileSystem::GetPermissions and SetPermissions. The second returns 0 or an errno.
 Permissions PermissionsOf(const std::string& path, const struct stat& info);

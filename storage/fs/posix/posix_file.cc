@@ -197,7 +197,7 @@ absl::StatusOr<std::unique_ptr<WritableFile>> CreatePosixFile(PathAt entry, NewF
     return ::openat(entry.fd(), entry.name(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   }));
   if (!fd.is_open()) return PosixError(errno, "create", entry.path(), Access::kWrite);
-  if (access == NewFileAccess::kInherit) InheritParentAccess(entry);
+  if (access == NewFileAccess::kInherit) InheritParentAccess(entry, fd);
   return std::make_unique<PosixWritableFile>(std::move(fd), std::move(entry));
 }
 

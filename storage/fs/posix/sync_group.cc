@@ -34,7 +34,7 @@ bool CanSyncFilesystem(const UniqueFd& fd) {
 }  // namespace
 
 SyncGroup::Scope::Scope(SyncGroup* group, std::string dir)
-    : outer_(std::exchange(innermost_scope, this)), dir_(std::move(dir)) {
+    : outer_(std::exchange(innermost_scope, this)), dir_(std::move(dir)), group_(group) {
   if (group != nullptr && dir_.starts_with('/')) device_ = group->Join(dir_);
 }
 
@@ -44,16 +44,36 @@ bool SyncGroup::Scope::Postpones(int fd, const std::string& path) {
   const Scope* const scope = innermost_scope;
   struct stat info{};
   return scope != nullptr && scope->device_ != 0 && HasPathPrefix(path, scope->dir_) &&
-         ::fstat(fd, &info) == 0 && info.st_dev == scope->device_;
+         ::fstat(fd, &info) == 0 && info.st_dev == scope->device_ &&
+         scope->group_->Keep(fd, path, info);
+}
+
+SyncGroup* SyncGroup::ForDirectories(size_t directories) {
+  const std::lock_guard lock(mutex_);
+  syncs_singly_ = IfWorthIt(directories) == nullptr;
+  return this;
+}
+
+bool SyncGroup::Keep(int fd, const std::string& path, const struct stat& info) {
+  constexpr size_t kMostKept = 16;
+  const std::lock_guard lock(mutex_);
+  if (!syncs_singly_ || kept_.contains({info.st_dev, info.st_ino})) return true;
+  UniqueFd copy(kept_.size() < kMostKept ? ::fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1);
+  if (!copy.is_open()) return false;
+  kept_[{info.st_dev, info.st_ino}] = {std::move(copy), path};
+  return true;
 }
 
 dev_t SyncGroup::Join(const std::string& dir) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [device, mount] : mounts_) {
+    if (mount.path == dir) return device;
+  }
   // syncfs(2) reports the errors since its descriptor was opened, so that precedes the writes.
   UniqueFd fd(
       RetryOnEintr([&] { return ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
   struct stat info{};
   if (!fd.is_open() || ::fstat(fd.get(), &info) != 0) return 0;
-  const std::lock_guard lock(mutex_);
   const auto [mount, is_new] = mounts_.try_emplace(info.st_dev);
   if (is_new && CanSyncFilesystem(fd)) mount->second = {std::move(fd), dir};
   return mount->second.fd.is_open() ? info.st_dev : 0;
@@ -61,6 +81,12 @@ dev_t SyncGroup::Join(const std::string& dir) {
 
 absl::Status SyncGroup::Sync() {
   const std::lock_guard lock(mutex_);
+  for (const auto& [id, file] : std::exchange(kept_, {})) {
+    const int fd = file.fd.get();
+    if (RetryOnEintr([&] { return ::fsync(fd); }) != 0)
+      return PosixError(errno, "sync", file.path, Access::kWrite);
+  }
+  if (syncs_singly_) return absl::OkStatus();
   for (const auto& [device, mount] : mounts_) {
     const int fd = mount.fd.get();
     // Without a journal, ext4 writes metadata after it has flushed the disk's cache. The fsync

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include <cstddef>
 #include <map>
 #include <mutex>
 #include <string>
+#include <utility>
 
 #include <absl/status/status.h>
 
@@ -33,26 +35,36 @@ class SyncGroup {
    private:
     const Scope* const outer_;
     const std::string dir_;
+    SyncGroup* const group_;
     dev_t device_ = 0;  // 0 if nothing is postponed
   };
 
   // Sync also waits for what other programs have written, so few directories are synced one by one.
   SyncGroup* IfWorthIt(size_t directories) { return directories >= 32 ? this : nullptr; }
 
+  // The same, but the first syncs of few directories are postponed too, and then made one by one.
+  // On a journal, the first of them makes all their changes durable.
+  SyncGroup* ForDirectories(size_t directories);
+
   // Fails if any write to one of the filesystems has failed since its first scope began.
   absl::Status Sync();
 
  private:
-  struct Mount {
-    UniqueFd fd;  // open if the filesystem can be synced as a whole
+  struct OpenPath {
+    UniqueFd fd;
     std::string path;
   };
 
   // Returns the device of `dir`, or 0 if its syncs cannot be postponed.
   dev_t Join(const std::string& dir);
 
+  // Returns false if the file must be synced at once.
+  bool Keep(int fd, const std::string& path, const struct stat& info);
+
   std::mutex mutex_;
-  std::map<dev_t, Mount> mounts_;
+  bool syncs_singly_ = false;
+  std::map<std::pair<dev_t, ino_t>, OpenPath> kept_;  // the files and directories to sync singly
+  std::map<dev_t, OpenPath> mounts_;  // open if the filesystem can be synced as a whole
 };
 
 // As fsync(2), unless a scope of this thread postpones it.

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <filesystem>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,13 +27,18 @@ namespace {
 
 std::atomic<int> fsync_calls = 0;
 std::function<bool()> syncfs_succeeds;
+std::function<bool(const std::string& path)> fsync_succeeds;
 
 }  // namespace
 
 // These stand in for the C library's.
 extern "C" int fsync(int fd) {
   ++fsync_calls;
-  return static_cast<int>(::syscall(SYS_fsync, fd));
+  if (!fsync_succeeds ||
+      fsync_succeeds(std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd))))
+    return static_cast<int>(::syscall(SYS_fsync, fd));
+  errno = EIO;
+  return -1;
 }
 
 extern "C" int syncfs(int /*fd*/) noexcept {
@@ -46,6 +52,7 @@ namespace {
 
 using ::skep::testing::IsOk;
 using ::testing::ElementsAre;
+using ::testing::IsSupersetOf;
 using ::testing::Not;
 using ::testing::Pair;
 using ::testing::SizeIs;
@@ -62,7 +69,10 @@ class GroupTest : public ::testing::Test {
       ids_.push_back(world_.Enqueue("t", Partition(i), CompactionType::kMajor));
     fsync_calls = 0;
   }
-  void TearDown() override { syncfs_succeeds = nullptr; }
+  void TearDown() override {
+    syncfs_succeeds = nullptr;
+    fsync_succeeds = nullptr;
+  }
 
   static std::string Partition(int i) { return "p=" + std::to_string(i); }
 
@@ -87,6 +97,23 @@ class GroupTest : public ::testing::Test {
                     })
                     .status(),
                 IsOk());
+  }
+
+  // One in each of the first `partitions`.
+  absl::Status UpdateRows(int64_t write_id, int partitions) {
+    table::WriteTarget target{.location = world_.Dir("t"), .write_id = WriteId(write_id)};
+    target.schema.columns = {{.name = "id", .type = {TypeKind::kInt}}};
+    target.schema.partition_columns = world_.Table("t").schema.partition_columns;
+    arrow::Int32Builder id;
+    EXPECT_TRUE(id.Append(1).ok());
+    const auto row =
+        arrow::RecordBatch::Make(format::ArrowSchemaOf(target.schema.columns), 1, {*id.Finish()});
+    const auto writer = *table::StatementWriter::Open(world_.fs, target);
+    for (int i = 0; i < partitions; ++i) {
+      EXPECT_THAT(writer->Update(Partition(i), {{1}, {acid::EncodeBucket(0, 0)}, {0}}, row),
+                  IsOk());
+    }
+    return writer->Close().status();
   }
 
   // On other filesystems, each sync happens at once.
@@ -228,35 +255,49 @@ TEST_F(GroupTest, NoneIsTakenForSmallWhileFilesAreUnrecorded) {
 
 TEST_F(GroupTest, AStatementSyncsItsDataFilesBeforeItsVersionFiles) {  // W-14
   const bool postponed = SyncsArePostponed();
-  const std::vector<Column> columns = {{.name = "id", .type = {TypeKind::kInt}}};
-  arrow::Int32Builder id;
-  ASSERT_TRUE(id.Append(1).ok());
-  const auto row = arrow::RecordBatch::Make(format::ArrowSchemaOf(columns), 1, {*id.Finish()});
-  const auto write = [&](int64_t write_id) -> absl::Status {
-    table::WriteTarget target{.location = world_.Dir("t"), .write_id = WriteId(write_id)};
-    target.schema.columns = columns;
-    target.schema.partition_columns = world_.Table("t").schema.partition_columns;
-    const auto writer = *table::StatementWriter::Open(world_.fs, target);
-    for (int i = 0; i < 200; ++i) {
-      EXPECT_THAT(writer->Update(Partition(i), {{1}, {acid::EncodeBucket(0, 0)}, {0}}, row),
-                  IsOk());
-    }
-    return writer->Close().status();
-  };
   std::vector<std::pair<int, int>> data_and_versions;
   syncfs_succeeds = [&] {
     data_and_versions.emplace_back(CountPaths("3_0000/bucket_00000"),
                                    CountPaths("3_0000/_orc_acid_version"));
     return true;
   };
-  ASSERT_THAT(write(3), IsOk());
+  ASSERT_THAT(UpdateRows(3, 200), IsOk());
   EXPECT_EQ(CountPaths("3_0000/_orc_acid_version"), 400);
   if (!postponed) return;
   EXPECT_THAT(data_and_versions, ElementsAre(Pair(400, 0), Pair(400, 400)));
   EXPECT_LT(fsync_calls, 40);
   syncfs_succeeds = [calls = 0]() mutable { return ++calls != 2; };
-  EXPECT_THAT(write(4), Not(IsOk()));
+  EXPECT_THAT(UpdateRows(4, 200), Not(IsOk()));
   EXPECT_EQ(CountPaths("4_0000"), 0);
+}
+
+TEST_F(GroupTest, ASmallStatementSyncsEachOfItsFiles) {  // W-14
+  if (!SyncsArePostponed()) return;
+  syncfs_succeeds = [] { return false; };
+  int64_t write_id = 3;
+  for (const int partitions : {1, 12}) {  // the second has more files than are kept open
+    std::set<std::string> before_versions, all;
+    const std::string delta =
+        acid::DeltaDirName(acid::DirKind::kDelta, WriteId(write_id), WriteId(write_id), 0);
+    fsync_succeeds = [&](std::string path) {
+      if (path.ends_with(".tmp")) path = fs::JoinPath(fs::ParentPath(path), "bucket_00000");
+      if (CountPaths(delta + "/_orc_acid_version") == 0) before_versions.insert(path);
+      all.insert(path);
+      return true;
+    };
+    ASSERT_THAT(UpdateRows(write_id++, partitions), IsOk());
+    for (int i = 0; i < partitions; ++i) {
+      for (const std::string& name : {delta, "delete_" + delta}) {
+        const std::string dir = fs::JoinPath(world_.Dir("t", Partition(i)), name);
+        EXPECT_THAT(before_versions,
+                    IsSupersetOf({dir + "/bucket_00000", dir, fs::ParentPath(dir)}));
+        EXPECT_THAT(all, IsSupersetOf({dir + "/_orc_acid_version", world_.Dir("t")}));
+      }
+    }
+  }
+  fsync_succeeds = [](const std::string& path) { return !path.ends_with("bucket_00000"); };
+  EXPECT_THAT(UpdateRows(5, 1), Not(IsOk()));
+  EXPECT_EQ(CountPaths("5_0000"), 0);
 }
 
 }  // namespace
