@@ -190,11 +190,16 @@ absl::StatusOr<std::map<std::string, std::vector<int64_t>>> RowsByPartition(
   std::map<std::string, std::vector<int64_t>> routes;
   absl::flat_hash_map<std::string, std::vector<int64_t>*> known;  // a name is slow to make
   std::string identity;
-  for (int64_t row = 0; row < rows.num_rows(); ++row) {
+  // The commonest key needs no copy.
+  const bool is_one_string = keys.size() == 1 && values[0]->type_id() == arrow::Type::STRING &&
+                             values[0]->null_count() == 0;
+  for (int64_t row = 0, count = rows.num_rows(); row < count; ++row) {
     identity.clear();
-    for (size_t i = 0; i < keys.size(); ++i)
+    for (size_t i = 0; !is_one_string && i < keys.size(); ++i)
       AppendIdentity(*values[i], row, keys[i].type, &identity);
-    std::vector<int64_t>*& route = known[identity];
+    const std::string_view key =
+        is_one_string ? static_cast<const arrow::StringArray&>(*values[0]).GetView(row) : identity;
+    std::vector<int64_t>*& route = known[absl::string_view(key.data(), key.size())];
     if (route == nullptr) {
       PartitionSpec spec;
       for (size_t i = 0; i < keys.size(); ++i) {

@@ -1,6 +1,7 @@
 #include "storage/table/row_filter.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
@@ -16,6 +17,7 @@ using Run = RowRun;
 template <class Index>
 std::vector<Run> RunsOfIndices(const std::vector<Index>& indices) {
   std::vector<Run> runs;
+  runs.reserve(indices.size());
   for (const int64_t index : indices) AppendRun(index, 1, &runs);
   return runs;
 }
@@ -130,8 +132,12 @@ std::vector<RowRun> RunsOf(const format::RowSelection& rows) { return RunsOfIndi
 
 format::RowSelection SelectionOf(std::span<const RowRun> runs) {
   format::RowSelection rows;
-  rows.reserve(CountRows(runs));
-  for (const RowRun& run : runs) format::SelectRange(run.first, run.length, &rows);
+  rows.resize(CountRows(runs));
+  uint32_t* next = rows.data();
+  for (const RowRun& run : runs) {
+    std::iota(next, next + run.length, static_cast<uint32_t>(run.first));
+    next += run.length;
+  }
   return rows;
 }
 

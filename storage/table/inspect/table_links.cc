@@ -86,9 +86,13 @@ absl::Status CheckPartitionLinks(fs::FileSystem& fs,
                                  const std::function<absl::StatusOr<TableLocations>()>& list) {
   if (fs::IsUri(location)) return absl::OkStatus();
   std::optional<TableLinks> links;
+  const std::string home = ResolveLinks(fs, location).value_or(location);
   for (const std::string& partition : partitions) {
-    const std::string top = partition.empty() ? fs::ParentPath(location) : location;
-    if (!HasLinkBelow(fs, top, PartitionDirectory(location, partition))) continue;
+    const std::string dir = PartitionDirectory(location, partition);
+    if (partition.empty()
+            ? !HasLinkBelow(fs, fs::ParentPath(location), location)
+            : ResolveLinks(fs, dir).value_or(dir) == PartitionDirectory(home, partition))
+      continue;
     if (!links) {
       SKEP_ASSIGN_OR_RETURN(const auto locations, list());
       links.emplace(fs, locations);
