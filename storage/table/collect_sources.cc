@@ -17,6 +17,7 @@
 #include "storage/base/parallel.h"
 #include "storage/table/inspect/duplicate_files.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/scan_cache.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 #include "storage/fs/location.h"
@@ -26,8 +27,8 @@ namespace {
 
 class Collector {
  public:
-  Collector(fs::FileSystem& fs, std::string dir, FileSizes* found)
-      : fs_(fs), dir_(std::move(dir)), found_(found) {}
+  Collector(fs::FileSystem& fs, std::string dir, FileSizes* found, ScanCache* tails)
+      : fs_(fs), dir_(std::move(dir)), found_(found), tails_(tails) {}
 
   absl::StatusOr<std::map<int32_t, BucketSources>> Run(const acid::Selection& selection) {
     SKEP_RETURN_IF_ERROR(AddOriginals(selection.originals));
@@ -97,10 +98,21 @@ class Collector {
       if (acid::IsStreamingDelta(dir)) {
         SKEP_ASSIGN_OR_RETURN(file.logical_length, ReadFlushLength(fs_, file.path));
       }
-      SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs_, file.path, file.logical_length));
-      return absl::OkStatus();
+      return LoadTail(file);
     }));
     return files;
+  }
+
+  absl::Status LoadTail(SourceFile& file) const {
+    std::string identity;
+    if (tails_ != nullptr) {
+      if (const auto info = fs_.Stat(file.path); info.ok()) identity = FileIdentity(file, *info);
+    }
+    if (!identity.empty()) file.tail = tails_->FindTail(identity);
+    if (file.tail != nullptr) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(file.tail, ReadFileTail(fs_, file.path, file.logical_length));
+    if (!identity.empty() && file.tail != nullptr) tails_->InsertTail(identity, file.tail);
+    return absl::OkStatus();
   }
 
   absl::Status AddAcidDirectory(const acid::AcidDir& dir, std::vector<SourceFile> files) {
@@ -226,6 +238,7 @@ class Collector {
   fs::FileSystem& fs_;
   const std::string dir_;
   FileSizes* const found_;
+  ScanCache* const tails_;
   std::map<int32_t, BucketSources> buckets_;
 };
 
@@ -272,8 +285,8 @@ absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::st
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection,
-                                                                FileSizes* found) {
-  return Collector(fs, dir, found).Run(selection);
+                                                                FileSizes* found, ScanCache* tails) {
+  return Collector(fs, dir, found, tails).Run(selection);
 }
 
 bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids) {

@@ -65,12 +65,13 @@ absl::StatusOr<std::unique_ptr<DeleteSet>> DeleteSet::Load(fs::FileSystem& fs,
   return set;
 }
 
-std::string DeleteSet::CacheKey() const {
+std::string DeleteSet::CacheKey(size_t* without_last) const {
   if (options_.cache == nullptr || first_ != kLowestKey || last_ != kHighestKey) return "";
   std::string key;
   for (const SourceFile& file : files_) {
     const absl::StatusOr<fs::FileInfo> info = fs_.Stat(file.path);
     if (!info.ok() || RowsNeedCheck(file, write_ids_)) return "";
+    *without_last = key.size();
     key += FileIdentity(file, *info);
   }
   return key;
@@ -81,13 +82,21 @@ absl::Status DeleteSet::LoadWindow(const orc::AcidKey& first) {
   size_ = bytes_ = 0;
   first_ = first;
   last_ = std::max(first, options_.last);
-  const std::string key = CacheKey();
+  size_t without_last = 0;
+  const std::string key = CacheKey(&without_last);
   loaded_ = key.empty() ? nullptr : options_.cache->FindDeletes(key);
   if (loaded_ != nullptr) {
     for (const auto& [group, rows] : *loaded_) size_ += std::ssize(rows);
     return absl::OkStatus();
   }
-  for (const SourceFile& file : files_) SKEP_RETURN_IF_ERROR(LoadFile(file));
+  // After an UPDATE or DELETE, only its own file is new.
+  std::span<const SourceFile> unread = files_;
+  const auto earlier = key.empty() ? nullptr : options_.cache->FindDeletes(key.substr(0, without_last));
+  if (earlier != nullptr) {
+    unread = unread.last(1);
+    for (const auto& [group, rows] : *earlier) Add(group, rows);
+  }
+  for (const SourceFile& file : unread) SKEP_RETURN_IF_ERROR(LoadFile(file));
   SortGroups();
   loaded_ = std::make_shared<const DeletedRows>(std::exchange(groups_, {}));
   if (!key.empty() && last_ == kHighestKey)

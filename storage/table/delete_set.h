@@ -81,8 +81,9 @@ class DeleteSet {
             const WriteIdSnapshot& write_ids,
             Options options);
   absl::Status LoadWindow(const orc::AcidKey& first);
-  // Empty if the window depends on more than the files.
-  std::string CacheKey() const;
+  // Empty if the window depends on more than the files. Without the last file, the key would
+  // have the length `without_last`.
+  std::string CacheKey(size_t* without_last) const;
   absl::Status LoadFile(const SourceFile& file);
   // Returns false once it has met an id behind the window.
   bool Add(const Group& group, std::span<const int64_t> row_ids);

@@ -191,4 +191,18 @@ void ScanCache::InsertDeletes(TableId table,
     Add({{.table = table, .piece = std::move(files)}, nullptr, bytes, std::move(deletes)});
 }
 
+std::shared_ptr<const orc::Tail> ScanCache::FindTail(const std::string& file) {
+  const absl::MutexLock lock(&mutex_);
+  const auto found = index_.find("tail of " + file);
+  return found == index_.end() ? nullptr : found->second->tail;
+}
+
+void ScanCache::InsertTail(const std::string& file, std::shared_ptr<const orc::Tail> tail) {
+  constexpr int64_t kBytesPerPart = 1 << 10;
+  const int64_t bytes = kBytesPerPart * std::ssize(tail->types) * (1 + std::ssize(tail->stripes));
+  const absl::MutexLock lock(&mutex_);
+  if (bytes_ + bytes <= capacity_ / 8)
+    Add({{.piece = "tail of " + file}, nullptr, bytes, nullptr, std::move(tail)});
+}
+
 }  // namespace skep::table

@@ -14,6 +14,7 @@
 
 #include "storage/format/data_format.h"
 #include "storage/format/orc/acid/acid_run.h"
+#include "storage/format/orc/tail.h"
 #include "storage/model/ids.h"
 
 namespace skep::table {
@@ -79,6 +80,9 @@ class ScanCache {
                      std::string files,
                      std::shared_ptr<const DeletedRows> deletes,
                      int64_t bytes);
+  // `file` is a FileIdentity. A tail is kept only while there is room to spare.
+  std::shared_ptr<const orc::Tail> FindTail(const std::string& file);
+  void InsertTail(const std::string& file, std::shared_ptr<const orc::Tail> tail);
   void Clear();
 
  private:
@@ -87,6 +91,7 @@ class ScanCache {
     Entry entry;
     int64_t bytes = 0;
     std::shared_ptr<const DeletedRows> deletes = nullptr;  // in place of `entry`
+    std::shared_ptr<const orc::Tail> tail = nullptr;       // likewise
   };
   using Items = std::list<Item>;
   struct Read {

@@ -23,6 +23,8 @@
 
 namespace skep::table {
 
+class ScanCache;
+
 // Lists one table or partition directory, ordinary sub-directories as far as originals need them,
 // and reads
 // `_metadata_acid` where a base has no visibility suffix. Names that begin with '_' or '.' are left
@@ -82,7 +84,8 @@ struct BucketSources {
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection,
-                                                                FileSizes* found = nullptr);
+                                                                FileSizes* found = nullptr,
+ ScanCache* tails = nullptr);
 
 // An opened source: batches whose ACID vectors are always filled. A file that is gone is
 // kNotEnoughHistory (D-14); an event in the wrong bucket's file (D-5), out of order (RW-8) or of
