@@ -1,5 +1,6 @@
 #include "storage/format/json_text.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -61,7 +62,9 @@ void AppendJsonString(std::string_view text, std::string* out) {
     } else if (byte < 0x20 || byte == 0x7F) {
       AppendControl(byte, out);
     } else if (byte < 0x80) {
-      out->push_back(text[0]);
+      const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+      used = std::ranges::find_if_not(text, is_plain) - text.begin();
+      *out += text.substr(0, used);
     } else if (const size_t valid = FirstCharacter(text).bytes; valid > 0) {
       *out += text.substr(0, valid);
       used = valid;

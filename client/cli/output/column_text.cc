@@ -66,16 +66,10 @@ std::string_view ColumnText::At(int64_t row) {
 }
 
 void ColumnText::AppendJson(int64_t row, std::string* out) {
-  const auto is_plain = [](unsigned char c) {
-    return c >= ' ' && c < 0x7F && c != '"' && c != '\\';
-  };
   if (IsNull(row)) return format::AppendJson(*array_, row, type_, out);
   if (type_.kind == TypeKind::kInt || type_.kind == TypeKind::kBigint) {
     *out += At(row);
-  } else if (times_ || type_.kind == TypeKind::kDecimal ||
-             (format::IsCharacterType(type_) &&
-              std::ranges::all_of(static_cast<const arrow::BinaryArray&>(*array_).GetView(row),
-                                  is_plain))) {
+  } else if (times_ || type_.kind == TypeKind::kDecimal) {
     ((*out += '"') += At(row)) += '"';
   } else {
     format::AppendJson(*array_, row, type_, out);
