@@ -8,6 +8,7 @@
 
 #include "client/sql/translate/translator.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
 #include "storage/remote/uri_file_system.h"
 
 namespace skep::sql {
@@ -26,10 +27,14 @@ class Evaluator final : public client::ConstraintEvaluator {
   absl::StatusOr<format::BatchPtr> DefaultValue(const TableConstraint& constraint) override {
     SKEP_ASSIGN_OR_RETURN(Compiled * compiled, Compile(constraint));
     if (compiled->value != nullptr) return compiled->value;
-    SKEP_RETURN_IF_ERROR(engine_->Run(compiled->plan, [&](const Chunk& chunk) -> absl::Status {
-      SKEP_ASSIGN_OR_RETURN(compiled->value, ToBatch(chunk, compiled->plan.columns));
-      return absl::OkStatus();
-    }));
+    SKEP_RETURN_IF_ERROR(
+        engine_->Run(compiled->plan, [&](const Chunk& chunk) -> absl::StatusOr<ChunkAction> {
+          SKEP_ASSIGN_OR_RETURN(auto value, ToBatch(chunk, compiled->plan.columns));
+          return [compiled, value = std::move(value)] {
+            compiled->value = value;
+            return absl::OkStatus();
+          };
+        }));
     return compiled->value;
   }
 

@@ -68,9 +68,9 @@ absl::Status SessionMemory::Divide(Engine& engine, bool with_cache) {
   const auto set = [&engine](std::string_view name, int64_t bytes) {
     return engine.FirstRow({fmt::format("SET {} = '{} bytes'", name, bytes)}).status();
   };
-  // These are outside its limit. Once the buffer of results is full, only one thread works.
-  for (const char* name : {"streaming_buffer_size", "allocator_flush_threshold"})
-    SKEP_RETURN_IF_ERROR(set(name, std::clamp<int64_t>(rest / 64, 1 << 20, 128 << 20)));
+  // These are outside its limit.
+  SKEP_RETURN_IF_ERROR(
+      set("allocator_flush_threshold", std::clamp<int64_t>(rest / 64, 1 << 20, 128 << 20)));
   SKEP_RETURN_IF_ERROR(
       set("allocator_bulk_deallocation_flush_threshold", std::min<int64_t>(rest / 64, 512 << 20)));
   return set("memory_limit", rest);

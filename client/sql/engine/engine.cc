@@ -3,7 +3,6 @@
 #include <numeric>
 #include <utility>
 
-#include <absl/cleanup/cleanup.h>
 #include <arrow/record_batch.h>
 #include <fmt/format.h>
 
@@ -133,11 +132,7 @@ void Engine::CallFunction(duckdb_function_info info,
   }
 }
 
-absl::Status Engine::ErrorOf(const char* text) const {
-  SKEP_RETURN_IF_ERROR(scans_.status());
-  // The C API gives no text for an exception that DuckDB throws while it reports another.
-  if (text == nullptr) return OutOfMemory();
-  std::string_view message = text;
+absl::Status Engine::ErrorOf(std::string_view message) const {
   // The rest quotes the translated statement, which the user did not write.
   message = message.substr(0, message.find("\n\nLINE "));
   if (message.starts_with("INTERRUPT")) return absl::CancelledError("interrupted");
@@ -187,58 +182,53 @@ absl::Status Engine::UseOneThread(bool one) {
   return status;
 }
 
-absl::Status Engine::Run(const Plan& plan,
-                         const std::function<absl::Status(const Chunk&)>& consume) {
+absl::Status Engine::Run(const Plan& plan, const ChunkConverter& convert) {
   const bool seeded = plan.sql.find(kSeededRandom) != std::string::npos;
   SKEP_RETURN_IF_ERROR(UseOneThread(seeded));
   bool delivered = false;
-  absl::Status status = RunOnce(plan, seeded, [&](const Chunk& chunk) {
-    delivered = true;
-    return consume(chunk);
-  });
+  absl::Status status = RunOnce(plan, seeded, convert, &delivered);
   if (!absl::IsResourceExhausted(status) || delivered || seeded || plan.scans.empty())
     return status;
   // Each thread holds a block of every partition that is spilled, so one thread can make more.
   if (!UseOneThread(true).ok() || usual_threads_ == "1") return status;
-  return RunOnce(plan, seeded, consume);
+  return RunOnce(plan, seeded, convert, &delivered);
 }
 
 absl::Status Engine::RunOnce(const Plan& plan,
                              bool seeded,
-                             const std::function<absl::Status(const Chunk&)>& consume) {
+                             const ChunkConverter& convert,
+                             bool* delivered) {
   scans_.StartQuery(&plan.scans, seeded);
-  Owned<duckdb_prepared_statement, duckdb_destroy_prepare> statement;
-  if (duckdb_prepare(*connection_, plan.sql.c_str(), &*statement) == DuckDBError) {
-    return ErrorOf(duckdb_prepare_error(*statement));
-  }
-  // An abandoned query keeps running, and using `plan`, until the next one starts.
-  absl::Cleanup stop = [this] { duckdb_query(*connection_, "SELECT 1", nullptr); };
-  Owned<duckdb_result, duckdb_destroy_result> result;
-  if (duckdb_execute_prepared_streaming(*statement, &*result) == DuckDBError)
-    return ErrorOf(duckdb_result_error(&*result));
-  while (true) {
-    const Owned<duckdb_data_chunk, duckdb_destroy_data_chunk> data(duckdb_fetch_chunk(*result));
-    if (*data == nullptr) break;  // the end, or an error
-    Chunk chunk{duckdb_data_chunk_get_size(*data)};
+  absl::Status status;
+  const auto read = [&](duckdb_data_chunk data) -> ChunkDelivery {
+    Chunk chunk{duckdb_data_chunk_get_size(data)};
     for (const Column& column : plan.columns) {
-      chunk.columns.emplace_back(duckdb_data_chunk_get_vector(*data, chunk.columns.size()),
+      chunk.columns.emplace_back(duckdb_data_chunk_get_vector(data, chunk.columns.size()),
                                  column.type);
     }
-    SKEP_RETURN_IF_ERROR(consume(chunk));
-  }
-  if (const char* error = duckdb_result_error(&*result)) return ErrorOf(error);
-  std::move(stop).Cancel();
-  return scans_.status();
+    return [&, action = convert(chunk)] {
+      *delivered = true;
+      status = action.ok() ? (*action)() : action.status();
+      return status.ok();
+    };
+  };
+  const auto error = SkepDuckdbExtension()->run_query(*connection_, plan.sql, read);
+  status.Update(scans_.status());
+  return status.ok() && error ? ErrorOf(*error) : status;
 }
 
 absl::StatusOr<std::vector<std::optional<Scalar>>> Engine::FirstRow(const Plan& plan) {
   std::vector<std::optional<Scalar>> row;
-  SKEP_RETURN_IF_ERROR(Run(plan, [&row](const Chunk& chunk) {
-    for (size_t i = row.size(); i < chunk.columns.size(); ++i) {
-      std::optional<Scalar>& value = row.emplace_back();
-      if (!chunk.columns[i].IsNull(0)) chunk.columns[i].Load(0, &value.emplace());
+  SKEP_RETURN_IF_ERROR(Run(plan, [&row](const Chunk& chunk) -> ChunkAction {
+    std::vector<std::optional<Scalar>> first;
+    for (const VectorReader& column : chunk.columns) {
+      std::optional<Scalar>& value = first.emplace_back();
+      if (!column.IsNull(0)) column.Load(0, &value.emplace());
     }
-    return absl::OkStatus();
+    return [&row, first = std::move(first)] {
+      if (row.empty()) row = first;
+      return absl::OkStatus();
+    };
   }));
   row.resize(plan.columns.size());
   return row;

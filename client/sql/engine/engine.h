@@ -29,6 +29,11 @@ struct Chunk {
   std::vector<VectorReader> columns;
 };
 
+using ChunkAction = std::function<absl::Status()>;
+// Converts a chunk, on several threads at once unless the query has an order. Returns what the
+// thread that runs the query is to do with the converted rows.
+using ChunkConverter = std::function<absl::StatusOr<ChunkAction>(const Chunk&)>;
+
 // The error for an allocation that the system has refused.
 absl::Status OutOfMemory();
 
@@ -48,9 +53,9 @@ class Engine {
 
   // Streams the result. A query with a seeded random value runs on one thread and without the
   // cache, so that each run meets the same rows in the same order. A query that runs out of memory
-  // before its first row is repeated on one thread. Errors: those of the scans and of `consume`;
+  // before its first row is repeated on one thread. Errors: those of the scans and of `convert`;
   // kValueOutOfRange for a value that cannot be computed; CANCELLED after Interrupt.
-  absl::Status Run(const Plan& plan, const std::function<absl::Status(const Chunk&)>& consume);
+  absl::Status Run(const Plan& plan, const ChunkConverter& convert);
   // Returns the first row of a query with primitive columns.
   absl::StatusOr<std::vector<std::optional<Scalar>>> FirstRow(const Plan& plan);
 
@@ -75,11 +80,11 @@ class Engine {
                            duckdb_vector output);
   absl::Status RunOnce(const Plan& plan,
                        bool seeded,
-                       const std::function<absl::Status(const Chunk&)>& consume);
+                       const ChunkConverter& convert,
+                       bool* delivered);
   // Sets the number of threads to 1, or back to what it was.
   absl::Status UseOneThread(bool one);
-  // For a call that has failed. `text` may be null.
-  absl::Status ErrorOf(const char* text) const;
+  absl::Status ErrorOf(std::string_view message) const;
 
   table::ScratchDirectory scratch_;
   // DuckDB makes this directory when an operator spills, and opens it to all users.

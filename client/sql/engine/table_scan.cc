@@ -1,7 +1,6 @@
 #include "client/sql/engine/table_scan.h"
 
 #include <algorithm>
-#include <map>
 #include <mutex>
 #include <numeric>
 #include <optional>
@@ -43,34 +42,11 @@ absl::StatusOr<client::SnapshotBatch> NumberedBatch(const arrow::RecordBatch& ro
   return client::SnapshotBatch{std::move(batch), ""};
 }
 
-// Null unless many versions delete rows of the same files. To decode such a file once then costs
-// less than to look up the rows of each version.
-std::shared_ptr<table::ScanCache> CacheForChanges(const std::vector<client::Split>& splits) {
-  constexpr int64_t kRowsPerLookup = 20'000, kMostRows = 1 << 20, kBytes = 256 << 20;
-  std::map<std::string_view, int64_t> lookups;
-  int64_t saved_rows = 0;
-  for (const client::Split& split : splits) {
-    if (split.partitions[0].pieces.empty()) continue;
-    const table::ScanPiece& piece = split.partitions[0].pieces[0];
-    if (piece.victims == nullptr) continue;
-    const auto rows = static_cast<int64_t>(piece.file.tail->rows);
-    const orc::RowRange range = piece.rows.value_or(orc::RowRange{0, rows});
-    if (range.end - range.begin > kMostRows) return nullptr;
-    if (range.begin > 0) continue;
-    const int64_t earlier = lookups[piece.file.path]++;
-    if (earlier > 0) saved_rows += std::min(rows, kRowsPerLookup) - (earlier == 1 ? rows : 0);
-  }
-  if (saved_rows <= 0) return nullptr;
-  return std::make_shared<table::ScanCache>(kBytes, table::ScanCache::Admission::kRepeated);
-}
-
 }  // namespace
 
 struct ScanFunction::Shared {
   BoundScan& bound;
   const TableScan& scan = bound.scan();
-  std::shared_ptr<table::ScanCache> cache =
-      scan.changes ? CacheForChanges(scan.splits) : scan.cache;
   std::vector<idx_t> positions = {};      // that DuckDB asked for
   std::vector<std::string> columns = {};  // those of them that are the table's
   bool row_ids = false;
@@ -247,7 +223,7 @@ absl::Status ScanFunction::Advance(Shared& shared, Cursor& cursor) {
       split->columns = shared.columns;
       const bool counts = shared.bound.counts();
       client::SnapshotScanOptions options{.row_ids = shared.row_ids,
-                                          .cache = seeded_ ? nullptr : shared.cache,
+                                          .cache = seeded_ ? nullptr : shared.scan.cache,
                                           .last_deletes = cursor.deletes,
                                           .filter_rows = false,
                                           .gather_rows = counts,

@@ -36,6 +36,7 @@ struct TableScan {
   std::vector<Column> columns = {};  // partition columns last
   // These leave out rows where that saves work. DuckDB filters them all the same.
   std::vector<client::Condition> where = {};
+  std::vector<std::string> partition_queries = {};  // for ChoosePartitions
   bool needs_rows = true;
   bool null_extended = false;  // by an outer join
   int64_t min_write_id = 0;    // older rows are not needed

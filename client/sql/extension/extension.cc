@@ -145,7 +145,10 @@ idx_t ScanColumn(const duckdb::LogicalGet& get, duckdb::ColumnBinding column) {
 }  // namespace skep::sql
 
 [[gnu::visibility("default")]] const skep::sql::Extension* SkepDuckdbExtension() {
-  static constexpr skep::sql::Extension kExtension{
-      "v1.5.6", skep::sql::OptimizeScans, skep::sql::NewDictionary, skep::sql::KeepAlive};
+  static constexpr skep::sql::Extension kExtension{"v1.5.6",
+                                                   skep::sql::OptimizeScans,
+                                                   skep::sql::NewDictionary,
+                                                   skep::sql::KeepAlive,
+                                                   skep::sql::RunQuery};
   return &kExtension;
 }

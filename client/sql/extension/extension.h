@@ -6,9 +6,11 @@
 #include <duckdb.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace skep::sql {
@@ -65,6 +67,11 @@ class SharedDictionary {
   virtual sel_t* Attach(duckdb_vector vector, idx_t count) = 0;
 };
 
+// Runs on the thread of the query, and returns whether that is to go on.
+using ChunkDelivery = std::function<bool()>;
+// Is given flat vectors, on several threads at once unless the query has an order.
+using ChunkReader = std::function<ChunkDelivery(duckdb_data_chunk)>;
+
 struct Extension {
   // The version of DuckDB whose classes it knows.
   std::string_view duckdb_version;
@@ -74,6 +81,10 @@ struct Extension {
   std::unique_ptr<SharedDictionary> (*new_dictionary)(idx_t entries);
   // Lets the strings of `vector` point into memory that `owner` holds.
   void (*keep_alive)(duckdb_vector vector, std::shared_ptr<const void> owner);
+  // Returns DuckDB's error, if there is one. Deliveries keep their order.
+  std::optional<std::string> (*run_query)(duckdb_connection connection,
+                                          const std::string& sql,
+                                          const ChunkReader& read);
 };
 
 }  // namespace skep::sql

@@ -12,16 +12,33 @@ namespace skep::sql {
 namespace {
 
 // The whole units of a time in nanoseconds. Those from 1678 to 2261 have only 64 bits.
+template <int64_t kUnit>
+int64_t UnitsOf(duckdb::hugeint_t time) {
+  const auto narrow = static_cast<int64_t>(time.lower);
+  if (time.upper == narrow >> 63) return FloorDivide(narrow, kUnit);
+  const __int128 wide = __int128{time.upper} << 64 | time.lower;
+  return static_cast<int64_t>((wide - (wide < 0 ? kUnit - 1 : 0)) / kUnit);
+}
+
 template <int64_t kUnit, class Count = int64_t>
 void CountUnits(duckdb::DataChunk& input,
                 duckdb::ExpressionState& /*state*/,
                 duckdb::Vector& output) {
   duckdb::UnaryExecutor::Execute<duckdb::hugeint_t, Count>(
       input.data[0], output, input.size(), [](duckdb::hugeint_t time) {
-        const auto narrow = static_cast<int64_t>(time.lower);
-        if (time.upper == narrow >> 63) return static_cast<Count>(FloorDivide(narrow, kUnit));
-        const __int128 wide = __int128{time.upper} << 64 | time.lower;
-        return static_cast<Count>((wide - (wide < 0 ? kUnit - 1 : 0)) / kUnit);
+        return static_cast<Count>(UnitsOf<kUnit>(time));
+      });
+}
+
+// The hour, minute or second of a time in nanoseconds.
+template <int64_t kUnit, int32_t kPeriod>
+void FieldOfTime(duckdb::DataChunk& input,
+                 duckdb::ExpressionState& /*state*/,
+                 duckdb::Vector& output) {
+  duckdb::UnaryExecutor::Execute<duckdb::hugeint_t, int32_t>(
+      input.data[0], output, input.size(), [](duckdb::hugeint_t time) {
+        const int64_t units = UnitsOf<kUnit * 1'000'000'000>(time);
+        return static_cast<int32_t>(units - FloorDivide(units, kPeriod) * kPeriod);
       });
 }
 
@@ -65,6 +82,9 @@ void RegisterFunctions(duckdb::DatabaseInstance& database) {
   loader.RegisterFunction({"hive_seconds", {HUGEINT}, BIGINT, CountUnits<1'000'000'000>});
   loader.RegisterFunction(
       {"hive_date", {HUGEINT}, DATE, CountUnits<kMicrosPerDay * 1'000, int32_t>});
+  loader.RegisterFunction({"hive_hour", {HUGEINT}, INTEGER, FieldOfTime<3'600, 24>});
+  loader.RegisterFunction({"hive_minute", {HUGEINT}, INTEGER, FieldOfTime<60, 60>});
+  loader.RegisterFunction({"hive_second", {HUGEINT}, INTEGER, FieldOfTime<1, 60>});
   loader.RegisterFunction({"hive_round", {DOUBLE, DOUBLE}, DOUBLE, RoundDoubles<Mode::kRound>});
   loader.RegisterFunction({"hive_bround", {DOUBLE, DOUBLE}, DOUBLE, RoundDoubles<Mode::kBround>});
   loader.RegisterFunction({"hive_trunc", {DOUBLE, DOUBLE}, DOUBLE, RoundDoubles<Mode::kTrunc>});

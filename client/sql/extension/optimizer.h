@@ -16,6 +16,11 @@ using ExpressionPtr = duckdb::unique_ptr<duckdb::Expression>;
 using Expressions = duckdb::vector<ExpressionPtr>;
 using OperatorPtr = duckdb::unique_ptr<duckdb::LogicalOperator>;
 
+// Extension::run_query.
+std::optional<std::string> RunQuery(duckdb_connection handle,
+                                    const std::string& sql,
+                                    const ChunkReader& read);
+
 // Adds hive_seconds, hive_round and their like, which translations call.
 void RegisterFunctions(duckdb::DatabaseInstance& database);
 

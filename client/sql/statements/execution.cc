@@ -17,18 +17,16 @@ namespace skep::sql {
 namespace {
 
 // A large join needs the memory more than the cache does.
-absl::Status RunPlan(Context& context,
-                     const Plan& plan,
-                     const std::function<absl::Status(const Chunk&)>& consume) {
+absl::Status RunPlan(Context& context, const Plan& plan, const ChunkConverter& convert) {
   constexpr int64_t kJoinBytesPerRow = 64;
   SessionMemory& memory = context.settings.memory;
   const auto fills_memory = [&](const TableScan& scan) {
     return scan.estimated_rows > memory.limit() / kJoinBytesPerRow;
   };
-  if (std::ranges::count_if(plan.scans, fills_memory) < 2) return context.engine.Run(plan, consume);
+  if (std::ranges::count_if(plan.scans, fills_memory) < 2) return context.engine.Run(plan, convert);
   Plan uncached = plan;
   for (TableScan& scan : uncached.scans) scan.cache.reset();
-  return memory.LendCache(context.engine, [&] { return context.engine.Run(uncached, consume); });
+  return memory.LendCache(context.engine, [&] { return context.engine.Run(uncached, convert); });
 }
 
 // Of an interval or an instant that is not NULL.
@@ -95,11 +93,14 @@ absl::Status SendRows(Context& context, const Plan& plan) {
   const auto start = [&] {
     return std::exchange(started, true) ? absl::OkStatus() : context.sink.start({sent});
   };
-  SKEP_RETURN_IF_ERROR(RunPlan(context, plan, [&](const Chunk& chunk) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(const auto batch, ResultBatch(chunk, plan.columns, sent, zone));
-    SKEP_RETURN_IF_ERROR(start());
-    return context.sink.batch(*batch);
-  }));
+  SKEP_RETURN_IF_ERROR(
+      RunPlan(context, plan, [&](const Chunk& chunk) -> absl::StatusOr<ChunkAction> {
+        SKEP_ASSIGN_OR_RETURN(auto batch, ResultBatch(chunk, plan.columns, sent, zone));
+        return [&, batch = std::move(batch)] {
+          SKEP_RETURN_IF_ERROR(start());
+          return context.sink.batch(*batch);
+        };
+      }));
   return start();
 }
 
@@ -107,10 +108,11 @@ absl::StatusOr<int64_t> WriteRows(Context& context,
                                   const Plan& plan,
                                   TableOutput& output,
                                   const std::function<absl::Status()>& before_move) {
-  SKEP_RETURN_IF_ERROR(RunPlan(context, plan, [&](const Chunk& chunk) {
-    const auto batch = ToBatch(chunk, plan.columns);
-    return batch.ok() ? output.statement().Insert(**batch) : batch.status();
-  }));
+  SKEP_RETURN_IF_ERROR(
+      RunPlan(context, plan, [&](const Chunk& chunk) -> absl::StatusOr<ChunkAction> {
+        SKEP_ASSIGN_OR_RETURN(auto batch, ToBatch(chunk, plan.columns));
+        return [&, batch = std::move(batch)] { return output.statement().Insert(*batch); };
+      }));
   SKEP_ASSIGN_OR_RETURN(const client::WriteResult result, output.Finish(before_move));
   return result.inserted;
 }
@@ -127,7 +129,7 @@ absl::StatusOr<std::vector<int64_t>> ChangeRows(Context& context,
   SKEP_ASSIGN_OR_RETURN(const auto writer, TableOutput::Open(context, plan.scans[0].table, kind));
   ChangeWriter changes(writer->statement(), plan.scans[0], change);
   SKEP_RETURN_IF_ERROR(
-      RunPlan(context, plan, [&](const Chunk& chunk) { return changes.Apply(chunk); }));
+      RunPlan(context, plan, [&](const Chunk& chunk) { return changes.Convert(chunk); }));
   SKEP_RETURN_IF_ERROR(writer->Finish().status());
   return changes.counts();
 }

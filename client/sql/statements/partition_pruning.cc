@@ -36,25 +36,20 @@ absl::Status NarrowPartitions(Engine& engine,
   TableScan& scan = plan.scans[0];
   SKEP_ASSIGN_OR_RETURN(scan.rows, ValuesOfPartitions(scan.columns, partitions));
   std::vector<std::string> selected;
-  SKEP_RETURN_IF_ERROR(engine.Run(plan, [&](const Chunk& chunk) {
+  SKEP_RETURN_IF_ERROR(engine.Run(plan, [&](const Chunk& chunk) -> ChunkAction {
+    std::vector<std::string> names;
     for (idx_t row = 0; row < chunk.size; ++row)
-      selected.push_back(partitions[static_cast<size_t>(chunk.columns[0].Integer(row))]);
-    return absl::OkStatus();
+      names.push_back(partitions[static_cast<size_t>(chunk.columns[0].Integer(row))]);
+    return [&selected, names = std::move(names)] {
+      selected.insert(selected.end(), names.begin(), names.end());
+      return absl::OkStatus();
+    };
   }));
   partitions = std::move(selected);
   return absl::OkStatus();
 }
 
 }  // namespace
-
-std::vector<std::string> TakePartitionQueries(std::vector<client::Condition>& where) {
-  std::vector<std::string> queries;
-  std::erase_if(where, [&](const client::Condition& condition) {
-    if (condition.column == kPartitionColumn) queries.push_back(condition.values[0]);
-    return condition.column == kPartitionColumn;
-  });
-  return queries;
-}
 
 absl::StatusOr<std::set<std::string>> ChoosePartitions(Engine& engine,
                                                        const client::TableInfo& table,

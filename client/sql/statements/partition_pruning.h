@@ -12,10 +12,6 @@
 
 namespace skep::sql {
 
-// Removes the conditions on kPartitionColumn, which only Translator::TranslateFilter makes, and
-// returns their queries.
-std::vector<std::string> TakePartitionQueries(std::vector<client::Condition>& where);
-
 // Those of `partitions` that each query selects. They need not exist. A query that fails
 // selects all, since no row may ever reach the failing part. Errors: CANCELLED.
 absl::StatusOr<std::set<std::string>> ChoosePartitions(Engine& engine,

@@ -31,6 +31,26 @@ int64_t EstimateRows(const table::ScanPiece& piece) {
   return piece.file_size.value_or(0) / kBytesPerRow + 1;
 }
 
+// Whether many versions delete rows of the same files. To decode such a file once then costs
+// less than to look up the rows of each version.
+bool RereadsFiles(const std::vector<client::Split>& splits) {
+  constexpr int64_t kRowsPerLookup = 20'000, kMostRows = 1 << 20;
+  std::map<std::string_view, int64_t> lookups;
+  int64_t saved_rows = 0;
+  for (const client::Split& split : splits) {
+    if (split.partitions[0].pieces.empty()) continue;
+    const table::ScanPiece& piece = split.partitions[0].pieces[0];
+    if (piece.victims == nullptr) continue;
+    const auto rows = static_cast<int64_t>(piece.file.tail->rows);
+    const orc::RowRange range = piece.rows.value_or(orc::RowRange{0, rows});
+    if (range.end - range.begin > kMostRows) return false;
+    if (range.begin > 0) continue;
+    const int64_t earlier = lookups[piece.file.path]++;
+    if (earlier > 0) saved_rows += std::min(rows, kRowsPerLookup) - (earlier == 1 ? rows : 0);
+  }
+  return saved_rows > 0;
+}
+
 bool ReadsCurrentFiles(const TableScan& scan) {
   return IsTransactional(scan.table.kind) && !scan.table.temporary && !scan.as_of && !scan.changes;
 }
@@ -54,7 +74,6 @@ class ScanPlanner {
   absl::Status Open() {
     fs::FileSystem& fs = context_.environment.fs;
     SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(scan_.table));
-    queries_ = TakePartitionQueries(scan_.where);
     if (scan_.changes) {
       const auto time_text = std::bind_front(&Context::LocalTimeText, &context_);
       SKEP_ASSIGN_OR_RETURN(
@@ -72,7 +91,12 @@ class ScanPlanner {
         client::SnapshotScan::Open(core,
                                    scan_.files != nullptr ? *scan_.files : fs,
                                    scan_.table.name,
-                                   {.where = scan_.where, .warn = warn, .as_of = scan_.as_of}));
+                                   {.where = scan_.where,
+                                    .warn = warn,
+                                    .cache = scan_.files == nullptr && ReadsCurrentFiles(scan_)
+                                                 ? context_.settings.memory.cache()
+                                                 : nullptr,
+                                    .as_of = scan_.as_of}));
     if (!scan_.needs_rows) snapshot_.reset();
     SKEP_RETURN_IF_ERROR(PrunePartitions());
     return scan_.files != nullptr || ReadsCurrentFiles(scan_) ? absl::OkStatus() : ListFiles();
@@ -87,7 +111,8 @@ class ScanPlanner {
 
   absl::Status Finish() {
     for (const std::string& warning : warnings_) context_.environment.warn(warning);
-    if (IsTransactional(scan_.table.kind) && !scan_.table.temporary && !scan_.changes)
+    if (IsTransactional(scan_.table.kind) && !scan_.table.temporary &&
+        (!scan_.changes || RereadsFiles(scan_.splits)))
       scan_.cache = context_.settings.memory.cache();
     if (scan_.cache != nullptr) scan_.cache->BeginStatement();
     std::set<std::string> partitions;
@@ -110,7 +135,7 @@ class ScanPlanner {
  private:
   absl::Status PrunePartitions() {
     // A lookup in one partition does not pay for a second query.
-    if (snapshot_ == nullptr || queries_.empty() ||
+    if (snapshot_ == nullptr || scan_.partition_queries.empty() ||
         client::PartitionsNamedBy(scan_.table.schema.partition_columns, scan_.where).size() == 1)
       return absl::OkStatus();
     std::vector<StoredPartition>& all = snapshot_->partitions();
@@ -135,7 +160,8 @@ class ScanPlanner {
   }
 
   absl::StatusOr<std::set<std::string>> Choose(std::vector<std::string> names) const {
-    return ChoosePartitions(context_.engine, scan_.table, queries_, std::move(names));
+    return ChoosePartitions(
+        context_.engine, scan_.table, scan_.partition_queries, std::move(names));
   }
 
   absl::Status ApplyStatistics() {
@@ -151,7 +177,6 @@ class ScanPlanner {
   Context& context_;
   TableScan& scan_;
   std::unique_ptr<client::SnapshotScan> snapshot_;  // until its files are listed
-  std::vector<std::string> queries_;                // that choose its partitions
   std::vector<std::string> warnings_;
 };
 

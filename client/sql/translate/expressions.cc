@@ -36,16 +36,16 @@ bool CanPushDown(const client::Condition& condition, const TableScan& scan) {
 
 // An outer join puts NULLs in the place of the rows that are left out. If those would pass the
 // test, every partition is needed.
-client::Condition SelectPartitions(const PartitionSource& source,
-                                   const std::string& test,
-                                   const TableScan& scan) {
+std::string SelectPartitions(const PartitionSource& source,
+                             const std::string& test,
+                             const TableScan& scan) {
   std::string query =
       fmt::format("SELECT {} FROM {} WHERE {}", IdentifierSql(kRowIdColumns[2]), source.sql, test);
   if (scan.null_extended) {
     query += fmt::format(
         " OR EXISTS (SELECT 1 FROM (SELECT 1) LEFT JOIN {} ON false WHERE {})", source.sql, test);
   }
-  return {std::string(kPartitionColumn), client::Comparison::kIn, {std::move(query)}};
+  return query;
 }
 
 Value TranslateLiteral(const Site& site, const Expression& literal) {
@@ -223,7 +223,8 @@ std::string Translator::TranslateFilter(const Expression& condition,
   }
   for (const auto& [source, test] : value.selects) {
     if (source->scan >= first && source->scan < end)
-      scans_[source->scan].where.push_back(SelectPartitions(*source, test, scans_[source->scan]));
+      scans_[source->scan].partition_queries.push_back(
+          SelectPartitions(*source, test, scans_[source->scan]));
   }
   if (!IsNeverTrue(condition)) return value.sql;
   for (const ScopeColumn& column : scope.columns) {

@@ -73,7 +73,7 @@ Value TimeField(const Call& call) {
                    R"(ELSE regexp_replace({0}, '^\d+:', '1970-01-01 \0') END)",
                    {call[0]},
                    {kString});
-  return Expand(call.name + "({0})", {InMicroseconds(call.site, time)}, {kInt});
+  return Expand("hive_" + call.name + "({0})", {Cast(call.site, time, kTimestamp)}, {kInt});
 }
 
 Value UnixTimestamp(const Call& call) {

@@ -196,7 +196,7 @@ class Translator {
   Value TranslateNode(const Expression& expression, Scope& scope);
   std::string TranslateCondition(const Expression& condition, Scope& scope);
   // For ON and WHERE. Adds the conditions that it implies to the scans numbered `first` up to
-  // `end`. One on kPartitionColumn is a query for ChoosePartitions.
+  // `end`.
   std::string TranslateFilter(const Expression& condition, Scope& scope, size_t first, size_t end);
   // `table` may be empty.
   std::optional<Value> FindColumn(const Expression& at,

@@ -22,7 +22,8 @@ class ChangeWriter {
         counts_(change.actions.size()),
         matched_(target.partitions.size()) {}
 
-  absl::Status Apply(const Chunk& chunk);
+  // A ChunkConverter.
+  absl::StatusOr<ChunkAction> Convert(const Chunk& chunk);
   // The number of rows of each action.
   const std::vector<int64_t>& counts() const { return counts_; }
 
@@ -32,11 +33,19 @@ class ChangeWriter {
     orc::AcidKey id;
   };
 
+  // Rows with the same kind of action and the same partition.
+  struct Group {
+    Action::Kind kind;
+    int32_t partition;
+    client::RowIds ids = {};
+    format::BatchPtr new_rows = nullptr;
+  };
+
   static MatchedRow MatchedRowAt(const Chunk& chunk, idx_t row);
   // Hive's cardinality check: no row of the target may match two rows of the source.
   absl::Status NoteMatch(const MatchedRow& row);
-  // `rows` have the same action and partition.
-  absl::Status Write(const Chunk& chunk, Action::Kind kind, const std::vector<idx_t>& rows);
+  absl::Status Fill(Group& group, const Chunk& chunk, const std::vector<idx_t>& rows) const;
+  absl::Status Write(const Group& group);
 
   client::Statement& writer_;
   const TableScan& target_;

@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 #include "client/sql/statements/execution.h"
@@ -191,21 +190,6 @@ absl::StatusOr<std::string> RunChange(Context& context, const Change& change, co
   return JoinText(parts, ", ");
 }
 
-// DuckDB fills its buffer of results while the writer works. It counts a chunk by its rows, but
-// each partition takes a chunk with room for 2,048. Returns the statement that undoes this, if any.
-absl::StatusOr<std::string> LimitResultBuffer(Engine& engine, const std::vector<Plan>& plans) {
-  constexpr size_t kManyPartitions = 1000;
-  size_t partitions = 0;
-  for (const Plan& plan : plans) {
-    for (const TableScan& scan : plan.scans) partitions += scan.partitions.size();
-  }
-  if (partitions < kManyPartitions) return "";
-  SKEP_ASSIGN_OR_RETURN(const auto usual,
-                        engine.FirstRow({"SELECT current_setting('streaming_buffer_size')", {{}}}));
-  SKEP_RETURN_IF_ERROR(engine.FirstRow({"SET streaming_buffer_size = '64 KiB'"}).status());
-  return "SET streaming_buffer_size = " + StringSql(usual[0].value_or(Scalar()).text);
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<Plan>> PlanAll(Context& context,
@@ -227,10 +211,6 @@ absl::Status PlanAndRun(Context& context, const DataStatement& statement) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<Plan> plans, PlanAll(context, statement, shared));
   SKEP_RETURN_IF_ERROR(shared.Fill());
   if (std::holds_alternative<Query>(statement)) return SendRows(context, plans[0]);
-  SKEP_ASSIGN_OR_RETURN(const std::string restore_sql, LimitResultBuffer(context.engine, plans));
-  const absl::Cleanup restore = [&] {
-    if (!restore_sql.empty()) context.engine.FirstRow({restore_sql}).IgnoreError();
-  };
   for (size_t i = 0; i < plans.size(); ++i) {
     const auto* change = std::get_if<Change>(&statement);
     const bool has_written = context.wrote_external;

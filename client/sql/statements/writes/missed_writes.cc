@@ -40,12 +40,8 @@ absl::StatusOr<uint64_t> DigestOf(Context& context, Plan plan, const Change* cha
                   plan.sql,
                   JoinText(names, ", "));
   plan.columns = {{"digest", {TypeKind::kBigint}}};
-  uint64_t digest = 0;
-  SKEP_RETURN_IF_ERROR(context.engine.Run(plan, [&](const Chunk& chunk) {
-    digest = static_cast<uint64_t>(chunk.columns[0].Integer(0));
-    return absl::OkStatus();
-  }));
-  return digest;
+  SKEP_ASSIGN_OR_RETURN(const auto row, context.engine.FirstRow(plan));
+  return static_cast<uint64_t>(row[0].value_or(Scalar()).integer);
 }
 
 absl::StatusOr<uint64_t> DigestOf(Context& context, const DataStatement& statement) {

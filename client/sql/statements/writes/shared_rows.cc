@@ -36,7 +36,7 @@ absl::Status SharedRows::Fill() {
 }
 
 absl::Status SharedRows::Execute(const Plan& plan) {
-  return context_.engine.Run(plan, [](const Chunk&) { return absl::OkStatus(); });
+  return context_.engine.FirstRow(plan).status();
 }
 
 }  // namespace skep::sql

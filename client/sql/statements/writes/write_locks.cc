@@ -27,7 +27,7 @@ absl::StatusOr<PartitionNames> PartitionsReadBy(Context& context,
   const client::TableInfo& table = scan.table;
   const std::vector<Column>& keys = table.schema.partition_columns;
   std::vector<client::Condition> where = scan.where;
-  const std::vector<std::string> queries = TakePartitionQueries(where);
+  const std::vector<std::string>& queries = scan.partition_queries;
   std::erase_if(where, [&](const client::Condition& condition) {
     return std::ranges::count(keys, condition.column, &Column::name) == 0;
   });
