@@ -122,10 +122,12 @@ absl::Status RowFilter::Refuse(Verdict verdict, const std::string& place, Fields
     return InputError(place,
                       "the first row looks like the totals of the rows down to here; if it is no "
                       "data, give --header-rows 2, and if it is, give --keep-all-rows");
-  if (verdict == Verdict::kTotalsInGaps)
-    return InputError(place,
-                      "down to here, the rows with empty fields look like totals of the others; if "
-                      "they are no data, remove them, and if they are, give --keep-all-rows");
+  if (verdict == Verdict::kTotalsAmongRows)
+    return InputError(
+        place,
+        "down to here, the rows with empty fields, or with a word such as Total, look "
+        "like totals of the others; if they are no data, remove them, and if they are, "
+        "give --keep-all-rows");
   if (verdict == Verdict::kGrandTotals)
     return NotData(place, fields, "a row of totals", "remove it and the subtotals above it");
   if (verdict == Verdict::kSubtotals)

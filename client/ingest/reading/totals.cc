@@ -1,6 +1,7 @@
 #include "client/ingest/reading/totals.h"
 
 #include <algorithm>
+#include <bitset>
 #include <cmath>
 #include <utility>
 
@@ -45,16 +46,37 @@ std::optional<std::array<double, 2>> AmountOf(std::string_view text) {
                     whole * kTenths[comma < 0 ? 0 : count - comma]};
 }
 
+constexpr std::string_view kWords[] = {
+    "total",  "totals",        "subtotal", "sum",         "all",      "average",
+    "summe",  "zwischensumme", "gesamt",   "gesamtsumme", "ergebnis", "gesamtergebnis",
+    "totaal", "totale",        "totalt",   "totaux",      "somme",    "suma",
+    "summa",  "soma",          "razem",    "celkem",      "Итого",    "Всего",
+    "合计",   "合計",          "总计",     "総計",        "小计",     "小計"};
+
 bool IsLabelOfTotals(std::string_view field) {
-  static constexpr std::string_view kWords[] = {
-      "total",  "totals",        "subtotal", "sum",         "all",      "average",
-      "summe",  "zwischensumme", "gesamt",   "gesamtsumme", "ergebnis", "gesamtergebnis",
-      "totaal", "totale",        "totalt",   "totaux",      "somme",    "suma",
-      "summa",  "soma",          "razem",    "celkem",      "Итого",    "Всего",
-      "合计",   "合計",          "总计",     "総計",        "小计",     "小計"};
   const std::string name = NormalizeColumnName(field);
   return std::ranges::any_of(SplitText(name, '_'),
                              [](auto word) { return std::ranges::count(kWords, word) > 0; });
+}
+
+// For every field of a load, so it looks closer only if the text begins or ends like a label.
+bool HasLabelAtAnEnd(std::string_view field) {
+  constexpr size_t kBytes = 3, kHashes = 1 << 15;
+  const auto hash = [](std::string_view text, size_t at) {
+    return static_cast<size_t>((text[at] & 31) << 10 | (text[at + 1] & 31) << 5 |
+                               (text[at + 2] & 31));
+  };
+  static const auto ends = [&] {
+    std::array<std::bitset<kHashes>, 2> all;
+    for (const std::string_view word : kWords) {
+      all[0].set(hash(word, 0));
+      all[1].set(hash(word, word.size() - kBytes));
+    }
+    return all;
+  }();
+  return field.size() >= kBytes &&
+         (ends[0][hash(field, 0)] || ends[1][hash(field, field.size() - kBytes)]) &&
+         IsLabelOfTotals(field);
 }
 
 bool IsGap(std::string_view field) { return field.size() <= 4 && IsWordForNull(field); }
@@ -77,12 +99,20 @@ bool Totals::Groups::Add(double value, uint64_t gaps, bool has_one_label) {
     if (++group.size == 1) group.first = value;
     if (group.size == 2) group.first_stands_out = gaps_changed;
     group.sum += value;
+    group.changes_of_gaps += gaps_changed;
+    group.has_negatives |= value < 0;
     const auto is_half = [&](double sum) {
       return group.size > 2 && std::abs(2 * sum - group.sum) < std::abs(sum) * kExact;
     };
     if (!is_half(value) && !is_half(group.first)) continue;
     const bool stands_out = is_half(value) ? gaps_changed : group.first_stands_out;
-    odds_ *= OddsOf(group.sum / 2) * (stands_out ? kOddsOfGap : has_one_label ? 1 : 0);
+    double odds = OddsOf(group.sum / 2) * (stands_out ? kOddsOfGap : has_one_label ? 1 : 0);
+    if (group.has_negatives) {
+      // With both signs, a sum comes back to each value again and again, and soon to a small one.
+      const auto tries = static_cast<double>(stands_out ? group.changes_of_gaps : group.size);
+      odds = OddsOf(group.sum / 2) < 10 ? 0 : odds / (tries * tries);
+    }
+    odds_ *= odds;
     open_ = {};
     return ++closed_ > 1 && odds_ >= kLongOdds;
   }
@@ -110,21 +140,34 @@ Totals::Amount Totals::Tally::Sum() const {
   return last ? Amount{above[0] + (*last)[0], above[1] + (*last)[1]} : above;
 }
 
-bool Totals::Tally::Add(std::string_view field, bool after_gap) {
+void Totals::Terms::Add(const Terms& more) {
+  sum = {sum[0] + more.sum[0], sum[1] + more.sum[1]};
+  count += more.count;
+}
+
+void Totals::Tally::EndRow() {
+  for (size_t mark = 0; mark < 2 && last; ++mark) {
+    const double size = std::abs((*last)[mark]);
+    largest[mark] = std::max(largest[mark], size);
+    sum_of_sizes[mark] += size;
+  }
   above = Sum();
+  last.reset();
+}
+
+void Totals::Tally::Add(std::string_view field, Marks& marks) {
+  EndRow();
   last = AmountOf(field);
   if (!last) {
     const bool is_gap = IsGap(field);
     nulls += is_gap;
-    return is_gap;
+    marks = {marks.gap || is_gap, marks.label || HasLabelAtAnEnd(field)};
+  } else if ((*last)[0] != 0) {
+    ++terms;
+    has_negatives |= (*last)[0] < 0;
+    if (marks.gap) after_gaps.Add({*last, 1});
+    if (marks.label) after_labels.Add({*last, 1});
   }
-  terms += (*last)[0] != 0;
-  has_negatives |= (*last)[0] < 0;
-  if (after_gap && (*last)[0] != 0) {
-    in_gaps = {in_gaps[0] + (*last)[0], in_gaps[1] + (*last)[1]};
-    ++terms_in_gaps;
-  }
-  return false;
 }
 
 bool Totals::Tally::IsSum(double times, double tolerance) const {
@@ -134,32 +177,41 @@ bool Totals::Tally::IsSum(double times, double tolerance) const {
   return last && (matches(0) || matches(1));
 }
 
-bool Totals::Tally::IsSumOnTop() const {
-  const Tally all{.above = Sum(), .last = top};
-  return terms > 2 && all.IsSum(2, kRounding);
+bool Totals::Tally::StandsOut(double times) const {
+  const auto stands_out = [&](size_t mark) { return (*last)[mark] > times * largest[mark]; };
+  const auto is_within = [&](size_t mark) {
+    return (*last)[mark] <= above[mark] * (1 + kRounding);
+  };
+  return last && stands_out(0) && stands_out(1) && (is_within(0) || is_within(1));
 }
 
-bool Totals::Tally::IsSumInGaps() const {
+bool Totals::Tally::IsSumOnTop() const {
+  const Tally all{.above = Sum(), .last = top};
+  return terms > 2 &&
+         (all.IsSum(2, kRounding) || (terms > 5 && (all.IsSum(3, kExact) || all.IsSum(4, kExact))));
+}
+
+bool Totals::Tally::IsSumOfOthers(const Terms& rows) const {
   for (const size_t mark : {0, 1}) {
-    const double others = Sum()[mark] - in_gaps[mark];
-    const double levels = std::round(in_gaps[mark] / others);
+    const double others = Sum()[mark] - rows.sum[mark];
+    const double levels = std::round(rows.sum[mark] / others);
     // Each level has clearly fewer rows than the data, and small numbers add up by chance.
     if (OddsOf(others) >= kLeastOddsOfRollup && levels >= 1 && levels <= 3 &&
-        1.5 * static_cast<double>(terms_in_gaps) <=
-            levels * static_cast<double>(terms - terms_in_gaps) &&
-        std::abs(in_gaps[mark] / others - levels) < kExact)
+        1.5 * static_cast<double>(rows.count) <= levels * static_cast<double>(terms - rows.count) &&
+        std::abs(rows.sum[mark] / others - levels) < kExact)
       return true;
   }
   return false;
 }
 
-bool Totals::Absorb(const Totals& part) {
+bool Totals::Absorb(Totals part) {
+  const double share = std::min(kOutstanding / static_cast<double>(part.rows_), 0.25);
   for (size_t i = 0; i < tallies_.size(); ++i) {
-    const Tally& later = part.tallies_[i];
+    Tally& later = part.tallies_[i];
+    later.EndRow();
     for (size_t mark = 0; mark < 2 && later.terms > 0; ++mark) {
-      const double ordinary =
-          later.sum_of_sizes[mark] * std::min(kOutstanding / static_cast<double>(part.rows_), 0.25);
-      if (tallies_[i].groups[mark].MayEndWithin(later.Sum()[mark], later.largest[mark], ordinary))
+      const double ordinary = share * later.sum_of_sizes[mark];
+      if (tallies_[i].groups[mark].MayEndWithin(later.above[mark], later.largest[mark], ordinary))
         return false;
     }
   }
@@ -167,29 +219,17 @@ bool Totals::Absorb(const Totals& part) {
     Tally& tally = tallies_[i];
     const Tally& later = part.tallies_[i];
     for (const size_t mark : {0, 1}) {
-      tally.above[mark] += later.Sum()[mark];
-      tally.in_gaps[mark] += later.in_gaps[mark];
-      tally.groups[mark].AddUp(later.Sum()[mark], later.terms);
+      tally.above[mark] += later.above[mark];
+      tally.largest[mark] = std::max(tally.largest[mark], later.largest[mark]);
+      tally.groups[mark].AddUp(later.above[mark], later.terms);
     }
     tally.terms += later.terms;
-    tally.terms_in_gaps += later.terms_in_gaps;
+    tally.after_gaps.Add(later.after_gaps);
+    tally.after_labels.Add(later.after_labels);
     tally.nulls += later.nulls;
     tally.has_negatives |= later.has_negatives;
   }
   return true;
-}
-
-void Totals::AddUp(Fields fields) {
-  bool after_gap = false;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    Tally& tally = tallies_[i];
-    after_gap |= tally.Add(fields[i], after_gap);
-    for (size_t mark = 0; mark < 2 && tally.last; ++mark) {
-      const double size = std::abs((*tally.last)[mark]);
-      tally.largest[mark] = std::max(tally.largest[mark], size);
-      tally.sum_of_sizes[mark] += size;
-    }
-  }
 }
 
 bool Totals::EndsGroup(Fields fields) {
@@ -212,6 +252,7 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
   int64_t nulls = 0;
   int64_t labelled_numbers = 0, labelled_sums = 0, exact_terms = 0, most_terms = 0;
   bool doubt = false;
+  double odds = 1;  // against chance, of the exact sums of the rows above
   for (size_t i = 0; i < fields.size(); ++i) {
     const Tally& tally = tallies_[i];
     most_terms = std::max(most_terms, tally.terms);
@@ -232,6 +273,11 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     }
     doubt |=
         is_sum && gap && tally.terms > 2 && (tally.terms > 3 || std::abs((*tally.last)[1]) >= 10);
+    // The sum of only the last rows, as of a second report.
+    doubt |= tally.terms > 5 && tally.StandsOut(gap ? 2 : kOutstanding);
+    // In a series that doubles, each number is the sum of those above.
+    if (tally.terms > 3 && tally.IsSum(1, kExact) && tally.StandsOut(gap ? 1 : 2))
+      odds *= OddsOf(tally.Sum()[0] / 2) * (gap ? kOddsOfGap : 1);
     // Each level of subtotals counts the rows once more.
     for (const int64_t levels : {2, 3})
       if ((!label.empty() || nulls >= levels) && tally.terms > 2 * levels &&
@@ -241,20 +287,25 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     if (tally.terms > 3 && !tally.has_negatives && tally.IsSum(1, kExact))
       exact_terms += tally.terms - 1;
   }
+  if (odds >= kLongOdds) return RowVerdict::kTotals;
   // The totals of a single row. A label such as "East Total" names its group.
   if (labelled_sums > 0 && labelled_sums == labelled_numbers)
     return label.find(' ') == std::string_view::npos ? RowVerdict::kTotalsIfLast
                                                      : RowVerdict::kTotals;
   doubt |= (!label.empty() && gap && most_terms > 2) || exact_terms >= 6;
   if (doubt) return RowVerdict::kTotalsIfLast;
-  return std::ranges::any_of(tallies_, &Tally::IsSumInGaps) ? RowVerdict::kTotalsInGaps
-                                                            : RowVerdict::kData;
+  const auto has_totals = [](const Tally& tally) {
+    return tally.IsSumOfOthers(tally.after_gaps) || tally.IsSumOfOthers(tally.after_labels);
+  };
+  return std::ranges::any_of(tallies_, has_totals) ? RowVerdict::kTotalsAmongRows
+                                                   : RowVerdict::kData;
 }
 
 RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
   ++rows_;
   fields = fields.first(std::min(fields.size(), tallies_.size()));
-  AddUp(fields);
+  Marks marks;
+  for (size_t i = 0; i < fields.size(); ++i) tallies_[i].Add(fields[i], marks);
   if (only_adds_up_) return RowVerdict::kData;
   const bool has_sum =
       std::any_of(tallies_.begin(), tallies_.begin() + std::ssize(fields), [](const Tally& tally) {

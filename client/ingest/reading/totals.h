@@ -22,7 +22,7 @@ enum class RowVerdict {
   kTotalsIfLast,
   kGrandTotals,
   kTotalsOnTop,
-  kTotalsInGaps
+  kTotalsAmongRows
 };
 
 // Finds the rows that hold sums of other rows. Thread-compatible.
@@ -34,7 +34,7 @@ class Totals {
   void OnlyAddUp() { only_adds_up_ = true; }
   // Takes the sums of that part. Returns false, and changes nothing, if it may hold totals. Its
   // rows must then be judged here.
-  bool Absorb(const Totals& part);
+  bool Absorb(Totals part);
 
   // Is given each row in turn.
   RowVerdict Judge(Fields fields, bool may_be_last);
@@ -58,7 +58,9 @@ class Totals {
       double first = 0;
       double sum = 0;
       int64_t size = 0;
+      int64_t changes_of_gaps = 0;
       bool first_stands_out = false;
+      bool has_negatives = false;
     };
 
     // Two equal numbers may be a group or begin one, so the second candidate leaves them out.
@@ -68,32 +70,47 @@ class Totals {
     double odds_ = 1;  // against chance
   };
 
+  // What a row has further left than a field.
+  struct Marks {
+    bool gap = false;
+    bool label = false;  // of totals
+  };
+
+  struct Terms {
+    Amount sum = {};
+    int64_t count = 0;  // other than zero
+
+    void Add(const Terms& more);
+  };
+
   // A field in the rows so far.
   struct Tally {
-    Amount above = {};           // the sum, without the last row
+    Amount above = {};  // the sum; this and the next two are without the last row
+    Amount largest = {};
+    Amount sum_of_sizes = {};
     std::optional<Amount> last;  // unless it is no number
     std::optional<Amount> top;   // in a first row that has a label
     int64_t terms = 0;           // other than zero, with the last row
-    Amount in_gaps = {};         // the sum of the rows that have a gap further left
-    int64_t terms_in_gaps = 0;
+    Terms after_gaps;
+    Terms after_labels;
     int64_t nulls = 0;
     bool has_negatives = false;
-    Amount largest = {};  // size
-    Amount sum_of_sizes = {};
     std::array<Groups, 2> groups = {};
 
-    // Returns whether the field is a gap.
-    bool Add(std::string_view field, bool after_gap);
+    void Add(std::string_view field, Marks& marks);
+    // Counts the last row among those above.
+    void EndRow();
     Amount Sum() const;
     // Whether the rows above add up to `times` the last.
     bool IsSum(double times, double tolerance) const;
-    // Whether the rows below add up to `top`.
+    // Whether the last is more than `times` any row above, but no more than their sum.
+    bool StandsOut(double times) const;
+    // Whether the rows below add up to `top`, once for each level of subtotals.
     bool IsSumOnTop() const;
-    // Whether the rows with gaps repeat the sum of the others, as those of ROLLUP do in any order.
-    bool IsSumInGaps() const;
+    // Whether those rows repeat the sum of the others, as those of ROLLUP do in any order.
+    bool IsSumOfOthers(const Terms& rows) const;
   };
 
-  void AddUp(Fields fields);
   bool EndsGroup(Fields fields);
   RowVerdict JudgeSums(Fields fields) const;
 

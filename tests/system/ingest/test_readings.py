@@ -240,7 +240,7 @@ class RowsThatAreNoData(ReadingTest):
             return self.file("region,item,amount\n" + "".join(parts))
 
         for options in ["--create"], []:
-            for place, path in [("line 21002", text(after="r{},Total,{:.2f}")), ("line 22503", text(after="r{},,{:.2f}")),
+            for place, path in [("line 21002", text(after="r{},Total,{:.2f}")), ("line 21002", text(after="r{},,{:.2f}")),
                                 ("line 22503", text(before="r{},,{:.2f}"))]:
                 table = self.new_name() if options else self.create("region string, item string, amount double")
                 self.assertIn("--keep-all-rows", self.fails(place, "ingest", table, path, *options))
@@ -248,6 +248,32 @@ class RowsThatAreNoData(ReadingTest):
         groups[2][9_000] = 10**12  # large, but no sum
         self.ctl("ingest", table, text())
         self.assertEqual(len(self.read(table)), 2 * sum(map(len, groups)) + len(groups))
+
+    def test_totals_in_any_place(self):
+        for size in 6, 9_000:
+            dice = random.Random(size)
+            groups = [[(f"r{n}", f"item {i}", dice.randrange(1, 40), dice.randrange(50_000)) for i in range(size)] for n in range(3)]
+            a, b, c = groups
+
+            def total(rows, *labels):
+                return [(*labels, *(sum(row[column] for row in rows) for column in (2, 3)))]
+
+            headed = [row for group in groups for row in total(group, group[0][0], "Subtotal") + group]
+            layouts = [headed, total(a + b + c, "ALL", "ALL") + headed, a + total(a + b + c, "Total", "Total") + b + c,
+                       a + b + c + total(a, "r0", "Total") + total(b, "r1", "Total") + total(c, "r2", "Total"),
+                       a + total(a, "", "") + b, a + total(a, "Company", "Company") + b, a + b + total(b, "", "")]
+            for number, rows in enumerate(layouts):
+                with self.subTest(size=size, layout=number):
+                    path = self.file("region,item,pieces,cents\n" + "".join(",".join(map(str, row)) + "\n" for row in rows))
+                    self.fails("--keep-all-rows", "ingest", self.new_name(), path, "--create")
+
+    def test_numbers_of_both_signs_add_up_only_by_chance(self):
+        for seed, most in enumerate([1, 3, 100, 5_000] * 3):
+            dice = random.Random(seed)
+            rows = (f"{'' if dice.random() < seed // 4 * 0.15 else f'r{i // 1000}'},{dice.randint(-most, most)}\n" for i in range(20_000))
+            self.ctl("ingest", self.new_name(), self.file("k,v\n" + "".join(rows)), "--create")
+        self.check_loads([(NEW, "k,n\n" + "".join(f"k{i},{n}\n" for i, n in enumerate(doubling)), [[f"k{i}", n] for i, n in enumerate(doubling)])
+                          for doubling in [[1237] + [1237 << i for i in range(12)] + [5]]])
 
     def test_more_rows_than_the_client_has_counted(self):
         text = "s\n-\none\nline\ntwo\n\n(2 rows affected)\n"
