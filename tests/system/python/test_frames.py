@@ -234,6 +234,7 @@ class ValueTest(FrameTest):
         self.assert_refused("as null", self.new_name(), {"k": [1], "p": [b""]}, partition_by="p")
         unused = pd.DataFrame({"k": [1], "p": pd.Categorical([" "], categories=["", " "])})
         self.assertEqual(self.rows(self.made(unused, partition_by="p")), [(1, " ")])
+        self.assertEqual(self.rows(self.made(pl.DataFrame({"k": [1, 2], "p": ["a", None]}), partition_by="p")), [(1, "a"), (2, None)])
 
     def test_what_is_no_table_is_refused_with_advice(self):
         for series in pd.Series([1], name="k"), pl.Series("k", [1]):
