@@ -71,6 +71,8 @@ class DelimitedCodec final : public LineCodec {
   }
 
   absl::Status StartReading(const std::vector<Column>& wanted) override {
+    for (const Column& column : columns_)
+      is_wanted_.push_back(std::ranges::count(wanted, column.name, &Column::name) > 0);
     return RefuseColumnKinds(wanted, {TypeKind::kTimestampLocalTz}, "text");
   }
   absl::Status StartWriting() override { return StartReading(columns_); }
@@ -83,7 +85,9 @@ class DelimitedCodec final : public LineCodec {
     std::optional<std::string_view> rest = line;
     for (size_t i = 0; i < rows.size(); ++i) {
       const bool takes_rest = last_takes_rest_ && delimiter_.empty() && i + 1 == rows.size();
-      ParseValue(takes_rest ? rest : TakeColumn(&rest), 1, rows.column(i));
+      const std::optional<std::string_view> text = takes_rest ? rest : TakeColumn(&rest);
+      // Any column can show that the file fits its table.
+      ParseValue(is_wanted_[i] || !understood_any() ? text : std::nullopt, 1, rows.column(i));
     }
     return absl::OkStatus();
   }
@@ -117,7 +121,7 @@ class DelimitedCodec final : public LineCodec {
                                             size_t level) const {
     if (!*rest) return std::nullopt;
     const std::string_view text = **rest;
-    for (size_t i = 0; i < text.size(); ++i) {
+    for (size_t i = escape_ ? 0 : text.find(separators_[level]); i < text.size(); ++i) {
       if (text[i] == separators_[level]) {
         *rest = text.substr(i + 1);
         return text.substr(0, i);
@@ -289,7 +293,8 @@ class DelimitedCodec final : public LineCodec {
   }
 
   const std::vector<Column> columns_;
-  std::string separators_;  // by nesting level
+  std::vector<bool> is_wanted_;  // by column
+  std::string separators_;       // by nesting level
   const std::optional<char> escape_;
   const bool escape_newlines_;
   const bool last_takes_rest_;

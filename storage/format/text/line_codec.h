@@ -37,6 +37,7 @@ class LineCodec {
   bool understood_nothing() const { return missed_ && !understood_; }
 
  protected:
+  bool understood_any() const { return understood_; }
   void CountField(bool understood) { (understood ? understood_ : missed_) = true; }
 
  private:

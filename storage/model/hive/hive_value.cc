@@ -101,8 +101,9 @@ std::optional<Number> ParseJavaFloating(std::string_view text) {
   if (text == "NaN") return NAN;
   if (text == "Infinity") return sign * INFINITY;
   if (text.find_first_of(".0123456789") != 0) return std::nullopt;
-  if (text.find_last_of("dDfF") == text.size() - 1) text.remove_suffix(1);
-  if (text.find_first_of("xX") == 1 && text.find_first_of("pP") == std::string_view::npos)
+  if (std::string_view("dDfF").find(text.back()) != std::string_view::npos) text.remove_suffix(1);
+  if (text.substr(1, 1).find_first_of("xX") == 0 &&
+      text.find_first_of("pP") == std::string_view::npos)
     return std::nullopt;
   Number value{};
   const auto [end, error] = absl::from_chars(text.data(), text.data() + text.size(), value);
