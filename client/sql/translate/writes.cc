@@ -255,6 +255,7 @@ Relation Translator::TranslateChange(const Change& change) {
 
   const std::vector<Column>& columns = scans_[0].columns;
   std::vector<std::string> cases(columns.size());
+  std::vector<bool> is_assigned(columns.size());
   for (size_t number = 0; number < change.actions.size(); ++number) {
     const Action& action = change.actions[number];
     const std::map<std::string, Value> values =
@@ -262,13 +263,16 @@ Relation Translator::TranslateChange(const Change& change) {
     for (size_t i = 0; i < columns.size(); ++i) {
       const auto value = values.find(columns[i].name);
       if (value == values.end() && action.kind != Action::Kind::kUpdate) continue;
+      if (value != values.end()) is_assigned[i] = true;
       cases[i] += fmt::format(" WHEN {} THEN {}",
                               number,
                               (value != values.end() ? value->second : input.columns[i].value).sql);
     }
   }
   for (size_t i = 0; i < columns.size(); ++i) {
-    const Value value{"CASE " + chosen.sql + cases[i] + " END", columns[i].type};
+    const Value value{
+        is_assigned[i] ? "CASE " + chosen.sql + cases[i] + " END" : input.columns[i].value.sql,
+        columns[i].type};
     relation.columns.push_back({columns[i].name, cases[i].empty() ? TypedNull(value.type) : value});
   }
   // A matched row that no action applies to still counts as a match.
