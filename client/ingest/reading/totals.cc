@@ -12,10 +12,11 @@
 namespace skep::ingest {
 namespace {
 
+constexpr size_t kRecentRows = 500;
 constexpr double kRounding = 1e-3;          // how far the sum of rounded terms may be off
 constexpr double kLabelledRounding = 0.05;  // the same after a word such as Total
 constexpr double kExact = 1e-12;
-constexpr double kOutstanding = 20;  // times the mean size of a field's numbers
+constexpr double kOutstanding = 20;  // times a field's other numbers
 constexpr double kLongOdds = 1e5;
 constexpr double kOddsOfGap = 100;
 constexpr double kLeastOddsOfRollup = 100;
@@ -177,6 +178,16 @@ bool Totals::Tally::IsSum(double times, double tolerance) const {
   return last && (matches(0) || matches(1));
 }
 
+bool Totals::Tally::IsSumOfRecent() const {
+  for (size_t i = 0; i + 3 < recent.size(); ++i) {
+    for (const size_t mark : {0, 1}) {
+      if (std::abs(above[mark] - recent[i][mark] - (*last)[mark]) < std::abs(above[mark]) * kExact)
+        return true;
+    }
+  }
+  return false;
+}
+
 bool Totals::Tally::StandsOut(double times) const {
   const auto stands_out = [&](size_t mark) { return (*last)[mark] > times * largest[mark]; };
   const auto is_within = [&](size_t mark) {
@@ -274,7 +285,8 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
     doubt |=
         is_sum && gap && tally.terms > 2 && (tally.terms > 3 || std::abs((*tally.last)[1]) >= 10);
     // The sum of only the last rows, as of a second report.
-    doubt |= tally.terms > 5 && tally.StandsOut(gap ? 2 : kOutstanding);
+    doubt |= tally.StandsOut(kOutstanding) ||
+             (gap && tally.terms > 5 && tally.StandsOut(1) && tally.IsSumOfRecent());
     // In a series that doubles, each number is the sum of those above.
     if (tally.terms > 3 && tally.IsSum(1, kExact) && tally.StandsOut(gap ? 1 : 2))
       odds *= OddsOf(tally.Sum()[0] / 2) * (gap ? kOddsOfGap : 1);
@@ -307,6 +319,10 @@ RowVerdict Totals::Judge(Fields fields, bool may_be_last) {
   Marks marks;
   for (size_t i = 0; i < fields.size(); ++i) tallies_[i].Add(fields[i], marks);
   if (only_adds_up_) return RowVerdict::kData;
+  for (Tally& tally : tallies_) {
+    if (tally.last) tally.recent.push_back(tally.above);
+    if (tally.recent.size() > kRecentRows) tally.recent.pop_front();
+  }
   const bool has_sum =
       std::any_of(tallies_.begin(), tallies_.begin() + std::ssize(fields), [](const Tally& tally) {
         return tally.IsSum(1, kLabelledRounding);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -96,6 +97,7 @@ class Totals {
     int64_t nulls = 0;
     bool has_negatives = false;
     std::array<Groups, 2> groups = {};
+    std::deque<Amount> recent = {};  // `above` as it was at each of the last numbers
 
     void Add(std::string_view field, Marks& marks);
     // Counts the last row among those above.
@@ -103,6 +105,8 @@ class Totals {
     Amount Sum() const;
     // Whether the rows above add up to `times` the last.
     bool IsSum(double times, double tolerance) const;
+    // Whether the last is the sum of three or more rows just above it.
+    bool IsSumOfRecent() const;
     // Whether the last is more than `times` any row above, but no more than their sum.
     bool StandsOut(double times) const;
     // Whether the rows below add up to `top`, once for each level of subtotals.

@@ -162,6 +162,7 @@ class RowsThatAreNoData(ReadingTest):
             (NEW, "id,name\n1,BP\n2,Shell\n3,Total\n", [[1, "BP"], [2, "Shell"], [3, "Total"]]),
             (NEW, "id,name\n1,a\n2,b\n3,\n", [[1, "a"], [2, "b"], [3, None]]),
             (NEW, "id,parent,n\n1,a,1\n2,a,1\n4,,2\n", [[1, "a", 1], [2, "a", 1], [4, None, 2]]),
+            (NEW, "c,v\n" + "x,10\nx,20\nx,45\n" * 3 + ",101\n", [*[["x", 10], ["x", 20], ["x", 45]] * 3, [None, 101]]),
             (NEW, "a,b\n1,10\n2,20\n3,30\n", [[1, 10], [2, 20], [3, 30]]),
             (AMOUNTS, SALES + "Total,3,50\n", [*SOLD, ["Total", 3, 50]]),
             (NEW, "a,b\nx,y\n-,-\n", [["x", "y"], ["-", "-"]]),
