@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
