@@ -196,6 +196,12 @@ bool Totals::Tally::StandsOut(double times) const {
   return last && stands_out(0) && stands_out(1) && (is_within(0) || is_within(1));
 }
 
+bool Totals::Tally::MayEndReport(bool after_gap) const {
+  if (!after_gap) return StandsOut(kOutstanding) && (*last)[0] > above[0] / 10;
+  if (IsSum(1, kRounding) && terms > 2 && (terms > 3 || std::abs((*last)[1]) >= 10)) return true;
+  return StandsOut(kOutstanding) || (terms > 5 && StandsOut(1) && IsSumOfRecent());
+}
+
 bool Totals::Tally::IsSumOnTop() const {
   const Tally all{.above = Sum(), .last = top};
   return terms > 2 &&
@@ -276,17 +282,12 @@ RowVerdict Totals::JudgeSums(Fields fields) const {
       if (label.empty() && IsLabelOfTotals(fields[i])) label = fields[i];
       continue;
     }
-    const bool is_sum = tally.IsSum(1, kRounding);
     if (!label.empty()) {
       if (tally.IsSum(1, kLabelledRounding) && tally.terms > 2) return RowVerdict::kTotals;
       ++labelled_numbers;
-      labelled_sums += is_sum;
+      labelled_sums += tally.IsSum(1, kRounding);
     }
-    doubt |=
-        is_sum && gap && tally.terms > 2 && (tally.terms > 3 || std::abs((*tally.last)[1]) >= 10);
-    // The sum of only the last rows, as of a second report.
-    doubt |= tally.StandsOut(kOutstanding) ||
-             (gap && tally.terms > 5 && tally.StandsOut(1) && tally.IsSumOfRecent());
+    doubt |= tally.MayEndReport(gap);
     // In a series that doubles, each number is the sum of those above.
     if (tally.terms > 3 && tally.IsSum(1, kExact) && tally.StandsOut(gap ? 1 : 2))
       odds *= OddsOf(tally.Sum()[0] / 2) * (gap ? kOddsOfGap : 1);

@@ -109,6 +109,8 @@ class Totals {
     bool IsSumOfRecent() const;
     // Whether the last is more than `times` any row above, but no more than their sum.
     bool StandsOut(double times) const;
+    // Whether the last looks like the total of all rows, or of the second of two reports.
+    bool MayEndReport(bool after_gap) const;
     // Whether the rows below add up to `top`, once for each level of subtotals.
     bool IsSumOnTop() const;
     // Whether those rows repeat the sum of the others, as those of ROLLUP do in any order.
