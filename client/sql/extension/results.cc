@@ -50,9 +50,11 @@ class DeliveryQueue {
   static constexpr size_t kCapacity = 32;
 
   void DeliverFrom(size_t least) {
-    std::deque<ChunkDelivery> taken;
-    if (const std::lock_guard lock(mutex_); pending_.size() >= least) taken.swap(pending_);
-    if (!taken.empty()) has_room_.notify_all();
+    std::unique_lock lock(mutex_);
+    if (pending_.size() < least) return;
+    std::deque<ChunkDelivery> taken = std::exchange(pending_, {});
+    lock.unlock();
+    has_room_.notify_all();
     try {
       for (; !taken.empty() && !stopped_; taken.pop_front()) stopped_ = !taken.front()();
     } catch (...) {
