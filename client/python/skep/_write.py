@@ -80,7 +80,8 @@ def _begin(
 def _suspects(values: pa.Array) -> list[object]:
     """The distinct values, or none if their lengths show that they are no names of the null partition."""
     if pa.types.is_string_view(values.type) or pa.types.is_binary_view(values.type):
-        values = values.cast(pa.large_binary())  # Arrow's unique() takes a null view for an empty one
+        # Arrow's unique() takes a null view for an empty one.
+        values = values.cast(pa.large_string() if pa.types.is_string_view(values.type) else pa.large_binary())
     if pa.types.is_string(values.type) or pa.types.is_large_string(values.type):
         least, most = (length.as_py() for length in pc.min_max(pc.binary_length(values)).values())
         if least is None or not any(least <= len(name) <= most for name in _NULL_PARTITION):
