@@ -285,7 +285,8 @@ absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::st
 absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& fs,
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection,
-                                                                FileSizes* found, ScanCache* tails) {
+                                                                FileSizes* found,
+                                                                ScanCache* tails) {
   return Collector(fs, dir, found, tails).Run(selection);
 }
 

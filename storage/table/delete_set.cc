@@ -91,7 +91,8 @@ absl::Status DeleteSet::LoadWindow(const orc::AcidKey& first) {
   }
   // After an UPDATE or DELETE, only its own file is new.
   std::span<const SourceFile> unread = files_;
-  const auto earlier = key.empty() ? nullptr : options_.cache->FindDeletes(key.substr(0, without_last));
+  const auto earlier =
+      key.empty() ? nullptr : options_.cache->FindDeletes(key.substr(0, without_last));
   if (earlier != nullptr) {
     unread = unread.last(1);
     for (const auto& [group, rows] : *earlier) Add(group, rows);

@@ -222,7 +222,8 @@ absl::Status Scan::CollectPieces(const std::string& dir, FileSizes* found) {
     for (ScanPiece& piece : pieces_) AttachChecksum(dir, piece.file);
     return CheckAlive();
   }
-  ScanCache* const tails = spec_.cache != nullptr && spec_.cache->takes_deltas() ? spec_.cache : nullptr;
+  ScanCache* const tails =
+      spec_.cache != nullptr && spec_.cache->takes_deltas() ? spec_.cache : nullptr;
   SKEP_ASSIGN_OR_RETURN(sources_, CollectSources(fs_, dir, selection_, found, tails));
   for (auto& [bucket, files] : sources_) {
     for (SourceFile& file : files.inserts) AttachChecksum(dir, file);

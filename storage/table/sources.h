@@ -85,7 +85,7 @@ absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& 
                                                                 const std::string& dir,
                                                                 const acid::Selection& selection,
                                                                 FileSizes* found = nullptr,
- ScanCache* tails = nullptr);
+                                                                ScanCache* tails = nullptr);
 
 // An opened source: batches whose ACID vectors are always filled. A file that is gone is
 // kNotEnoughHistory (D-14); an event in the wrong bucket's file (D-5), out of order (RW-8) or of

@@ -100,8 +100,8 @@ class PartitionWriter;
 // Thread-compatible. Memory: a RowIdSet of the deletes, `file_memory`, `sort_memory`, and
 // about a kilobyte per partition.
 //
-// Order of durability (W-14): data file, its directory, `_orc_acid_version`, the directories above
-// up to the table. Close returns only after all of it. Not closed, or closed with an error: what
+// Order of durability (W-14): data files and their directories, then `_orc_acid_version` and the
+// directories above. Close returns only after all of it. Not closed, or closed with an error: what
 // was written is removed as far as possible (W-12); what stays is an aborted directory.
 class StatementWriter {
  public:

@@ -188,7 +188,8 @@ int64_t AcidFile::RowsOfNextPart(const Batch& batch, int64_t from) const {
       bytes_per_row_ == 0 ? kFirstRowsInPart : static_cast<int64_t>(bytes / bytes_per_row_);
   int64_t count = std::clamp<int64_t>(likely, 1, std::min(most, batch.length - from));
   // The rows before say nothing of wide ones that come all at once.
-  const bool may_be_wide = batch.rows != nullptr && arrow::util::TotalBufferSize(*batch.rows) > kMostInputOfPart;
+  const bool may_be_wide =
+      batch.rows != nullptr && arrow::util::TotalBufferSize(*batch.rows) > kMostInputOfPart;
   while (count > 1 && may_be_wide &&
          arrow::util::ReferencedBufferSize(*batch.rows->Slice(from, count)).ValueOr(0) >
              kMostInputOfPart) {
