@@ -1,4 +1,4 @@
-"""Hive and Trino read partitions of which only the newer deltas were merged."""
+"""Hive and Trino read partitions of which only the newer deltas were merged, and small ones that were compacted in a group."""
 
 import re
 
@@ -16,6 +16,14 @@ class ByEngine(TieredTest):
         for seed, kind in enumerate(("acid", "acid", "parquet")):
             for table, keys in self.history(kind, seed, deletes and kind == "acid", rounds=4):
                 self.assertEqual(sorted(key for (key,) in query(f"SELECT k FROM {table}")), keys, self.deltas(table))
+        table = self.create("k int", "--partitioned-by", "p int")
+        rows = [(k, k % 40) for k in range(160)]
+        for part in rows[:80], rows[80:]:
+            self.insert(table, [{"k": k, "p": p} for k, p in part])
+        self.ctl("sql", f"DELETE FROM {table} WHERE k % 7 = 0")
+        self.ctl("compact", table, "--type", "major", "--wait")
+        self.assertEqual(len(list(self.location(table).glob("p=*/base_*"))), 40)
+        self.assertEqual(sorted(map(tuple, query(f"SELECT k, p FROM {table}"))), [row for row in rows if row[0] % 7])
 
 
 class Hive(ByEngine):
