@@ -122,6 +122,7 @@ class Daemon {
   Settings settings_;
   // That of `settings_`, for the loop thread.
   std::atomic<std::chrono::milliseconds> trash_retention_ = settings_.cleaner.trash_retention;
+  const std::shared_ptr<state::Pools> pools_ = std::make_shared<state::Pools>();
   std::string restore_report_;  // set while it is unreviewed
   const DaemonHooks& hooks_;
   const meta::StoreBackend& backend_;

@@ -8,6 +8,7 @@
 #include "server/state/files/files.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/counted.h"
+#include "storage/base/quantities.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/input_check.h"
@@ -144,7 +145,8 @@ std::string LockInTheWay(const state::State& state,
 // What a queued or running compaction is at, as the obstacle of another.
 std::optional<std::string> UnderWay(std::span<const CompactionRow> of_object,
                                     const std::string& lock,
-                                    const DutiesAtWork& at_work) {
+                                    const DutiesAtWork& at_work,
+                                    Timestamp now) {
   for (const CompactionRow& row : of_object) {
     if (row.state == CompactionState::kWorking) {
       return fmt::format("compaction {} is being worked on by {} since {}",
@@ -157,6 +159,12 @@ std::optional<std::string> UnderWay(std::span<const CompactionRow> of_object,
     if (!at_work.workers)
       why = "for a `skepd worker`: this server has no workers (compactor.workers = 0)";
     if (lock.empty() && !row.pool.empty()) why = "for a worker of pool " + Printable(row.pool);
+    const Timestamp start = state::CanWait(row) ? at_work.pools->NextStart(row.pool, now) : now;
+    if (start > now) {
+      why = fmt::format("for its pool's hours, which begin at {}, in {}",
+                        FormatRfc3339(start),
+                        FormatSpan(start - now));
+    }
     if (row.type == CompactionType::kRebalance) why += ", and for the table's writers to finish";
     return fmt::format("compaction {} has been queued since {} and waits {}{}",
                        row.id.value(),
@@ -225,8 +233,8 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
     entry.partition = facts.table.partitions[i];
     if (const auto obstacle = FindObstacle(
             table, entry.partition, facts.of_partition[i], rules, now, facts.damaged)) {
-      entry.blocked_by =
-          UnderWay(facts.of_partition[i], facts.locked_by[i], at_work).value_or(obstacle->reason);
+      entry.blocked_by = UnderWay(facts.of_partition[i], facts.locked_by[i], at_work, now)
+                             .value_or(obstacle->reason);
     }
     entry.latest = Latest(facts.of_partition[i]);
     if (IsTransactional(table.kind)) {

@@ -21,6 +21,7 @@ namespace skep::duties {
 struct DutiesAtWork {
   bool cleaner = true;
   bool workers = true;
+  std::shared_ptr<const state::Pools> pools = std::make_shared<state::Pools>();  // the daemon's
 };
 
 // ---- why are directories that a compaction replaced still there ----

@@ -132,6 +132,7 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   if (outlook->decision.type) {
     command.type = *outlook->decision.type;
     command.reason = outlook->decision.reason;
+    if (outlook->urgent) command.initiator += "-urgent";  // see state::CanWait
     if (command.type == CompactionType::kMinor && outlook->after_write_id > 0)
       command.properties[kMergeAfterProperty] = std::to_string(outlook->after_write_id);
   } else if (const CompactionRow* failed = FindRetry(facts.of_object)) {

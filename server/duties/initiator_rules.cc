@@ -202,8 +202,8 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
     if (const auto delay = decision.recheck_in)
       outlook.recheck = std::min(outlook.recheck.value_or(Timestamp::max()), now + *delay);
   }
-  if (misread && misread->waits_for == 0)
-    outlook.decision = {CompactionType::kMajor, misread->cause};
+  outlook.urgent = misread && misread->waits_for == 0;
+  if (outlook.urgent) outlook.decision = {CompactionType::kMajor, misread->cause};
   // The unused transactions of a batch end without changing the partition.
   if (misread && misread->waits_for != 0) outlook.recheck = now;
   return outlook;

@@ -65,6 +65,7 @@ struct Outlook {
   compact::Decision decision;
   std::optional<Timestamp> recheck;  // when the decision may change without a write
   int64_t after_write_id = 0;        // as in compact::CostDecision
+  bool urgent = false;               // Trino cannot read it until it is compacted
 };
 
 // `write_ids` in any form: they are read as a compactor's. A directory that is not there

@@ -281,11 +281,13 @@ void FindFailedCompaction(const Overview& o, Findings& found) {
 void FindStalledQueue(const Overview& o, Findings& found) {
   const bool has_worker = o.daemon.workers > 0 || o.totals.active_workers > 0;
   for (const CompactionRow& row : o.compactions) {
+    const bool limited = has_worker && o.daemon.pools->Limits(row);
     if (row.state != CompactionState::kInitiated ||
-        (has_worker && o.now - row.enqueue_time <= hours(1)))
+        (has_worker && o.now - row.enqueue_time <= hours(limited ? 48 : 1)))
       continue;
     found.push_back(AboutCompaction(row, "is waiting for a worker", "skepctl show compactions"));
     found.back().advice = "raise compactor.workers, or start `skepd worker` for its pool";
+    if (limited) found.back().advice += ", or give the pool more hours or a larger budget";
   }
 }
 

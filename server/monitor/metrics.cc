@@ -167,6 +167,7 @@ void AddCompactions(const Overview& overview, Families& out) {
                                      std::pair(kReadyForCleaning, &CompactionRow::commit_time)}) {
     Timestamp oldest = overview.now;
     for (const CompactionRow& row : overview.compactions) {
+      if (state == kInitiated && overview.daemon.pools->Limits(row)) continue;
       if (row.state == state && row.*since != Timestamp()) oldest = std::min(oldest, row.*since);
     }
     out.Add(Seconds(overview.now - oldest), {StateLabel("state", state)});

@@ -51,6 +51,7 @@ struct DaemonFacts {
   std::optional<duties::ScrubProgress> scrub = {};
   std::chrono::milliseconds max_replica_lag{0};
   bool has_max_replica_lag = false;  // it is set, and not only the default
+  std::shared_ptr<const state::Pools> pools = std::make_shared<state::Pools>();  // the daemon's
 };
 
 // The server at one moment.

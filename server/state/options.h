@@ -5,11 +5,13 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "server/state/commands.h"
+#include "server/state/compaction/pools.h"
 #include "server/state/notifications/notification_log.h"
 #include "storage/model/place.h"
 #include "storage/model/trino_mode.h"
@@ -46,6 +48,7 @@ struct Options {
   TrinoMode trino = {};
   // After this wait, workers of the default pool take requests of any pool.
   std::chrono::milliseconds pool_timeout = std::chrono::hours(12);
+  std::shared_ptr<Pools> pools = std::make_shared<Pools>();  // shared with the daemon's reload
   // The setting cleaner.trash_retention, which a reload may change.
   std::function<std::chrono::milliseconds()> trash_retention = [] {
     return std::chrono::milliseconds(0);

@@ -78,6 +78,16 @@ absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction&
     s.FinishRow(*other, CompactionState::kFailed, now, unit);
     return Enqueue(command, now, unit);
   }
+  if (other != nullptr && other->state != CompactionState::kReadyForCleaning &&
+      s.options.pools->Limits(*other) && !CanWait({.initiator = command.initiator})) {
+    if (other->state == CompactionState::kInitiated || other->type != command.type) {
+      SKEP_RETURN_IF_ERROR(Cancel(other->id, now, unit).status());
+      return Enqueue(command, now, unit);
+    }
+    CompactionRow hurried = *other;  // it keeps what it has done, and leaves the budget
+    hurried.initiator = command.initiator;
+    s.queue.Save(std::move(hurried), unit);
+  }
   if (other != nullptr) {
     return EnqueuedCompaction{other->id,
                               false,

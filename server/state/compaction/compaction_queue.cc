@@ -18,6 +18,7 @@ void CompactionQueue::Link(const CompactionRow& row) {
     interrupted_.emplace(row.table, row.id);
   by_object_[{row.table, row.partition}].insert(row.id);
   by_state_[row.state].insert(row.id);
+  if (row.state == CompactionState::kInitiated && !CanWait(row)) urgent_.insert(row.id);
 }
 
 void CompactionQueue::Unlink(const CompactionRow& row) {
@@ -26,6 +27,7 @@ void CompactionQueue::Unlink(const CompactionRow& row) {
   it->second.erase(row.id);
   if (it->second.empty()) by_object_.erase(it);
   by_state_[row.state].erase(row.id);
+  urgent_.erase(row.id);
 }
 
 void CompactionQueue::Save(CompactionRow row, Unit& unit) {

@@ -23,6 +23,7 @@ class CompactionQueue {
 
   const std::map<CompactionId, CompactionRow>& rows() const { return rows_; }
   const std::set<CompactionId>& InState(CompactionState state) const;
+  const std::set<CompactionId>& urgent() const { return urgent_; }  // queued, and not CanWait
   std::vector<CompactionRow> OfObject(TableId table, const std::string& partition) const;
   bool IsNewestOfObject(const CompactionRow& row) const {
     return *by_object_.at({row.table, row.partition}).rbegin() == row.id;
@@ -49,6 +50,7 @@ class CompactionQueue {
   std::map<std::pair<TableId, std::string>, std::set<CompactionId>> by_object_;
   std::map<CompactionState, std::set<CompactionId>> by_state_;
   std::set<std::pair<TableId, CompactionId>> interrupted_;
+  std::set<CompactionId> urgent_;
   mutable int64_t looks_ = 0;  // rows that List held against a filter
 };
 

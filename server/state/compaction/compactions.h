@@ -56,6 +56,7 @@ struct ClaimedCompaction {
   TxnSnapshot txns;
   OutputNaming naming = OutputNaming::kHive4;
   std::optional<FileRecord> files = {};  // unset: the server keeps no record
+  int64_t budget = 0;                    // of its pool, in bytes per second; 0: none applies
 };
 struct HeartbeatCompaction {
   CompactionId id;
@@ -142,6 +143,8 @@ class Compactions {
   // The view of a claim: asked for after the unit that claimed is durable.
   absl::StatusOr<ClaimedCompaction> ClaimView(CompactionId id, int64_t claim, Now now, Unit& unit);
   absl::Status BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit);
+  // Pools::Spend for a running compaction, unless its budget has ceased to apply.
+  std::chrono::milliseconds Spend(CompactionId id, int64_t bytes, Now now);
   absl::Status Publish(const PublishCompaction& command, Now now, Unit& unit);
   absl::Status Finish(const FinishCompaction& command, Now now, Unit& unit);
   // What a worker would be given if `command` were enqueued and claimed now.
