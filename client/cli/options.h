@@ -46,6 +46,11 @@ struct GlobalOptions {
 
 struct Status {};
 struct Backup {};
+struct Reload {};
+struct ShowWorkers {};
+struct ShowSettings {
+  std::string part;  // of a key; empty: all
+};
 struct HandOver {
   std::string successor;  // empty: the first standby
 };
@@ -388,6 +393,9 @@ struct Orc {
 
 using Command = std::variant<Status,
                              Backup,
+                             Reload,
+                             ShowWorkers,
+                             ShowSettings,
                              HandOver,
                              Doctor,
                              AcceptFiles,

@@ -163,6 +163,10 @@ absl::Status Guard::Authenticate(const loop::Peer& peer) const {
   return policy_.Authenticate(peer, clock_.Now()).status();
 }
 
+std::string Guard::UserOf(const loop::Peer& peer) const {
+  return EventOf("", policy_.Authenticate(peer, clock_.Now()).value_or(Identity()), peer).user;
+}
+
 void Guard::SetPolicy(Policy policy) {
   const absl::MutexLock lock(&policy_mutex_);
   policy_ = std::move(policy);

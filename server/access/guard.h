@@ -41,6 +41,9 @@ class Guard {
   // Whether the peer is anyone whom the policy knows or trusts. Unlike the rest, it is thread-safe.
   absl::Status Authenticate(const loop::Peer& peer) const;
 
+  // The name that the audit log gives the peer.
+  std::string UserOf(const loop::Peer& peer) const;
+
   void SetPolicy(Policy policy);
   void SetAuditLog(AuditLog audit) { audit_.Redirect(std::move(audit)); }
   // Records a call that was not checked here.

@@ -48,6 +48,7 @@ Daemon::Daemon(const Settings& settings,
   facts_.store_path = term_ != nullptr ? WithoutPassword(settings.store.url) : settings.store.path;
   facts_.store_id = store_->id();
   facts_.local = process.local;
+  facts_.settings = process.settings;
   facts_.warehouse_roots = settings.warehouse.roots;
   facts_.txn_timeout = settings.txn.timeout;
   facts_.max_replica_lag = settings.monitor.max_replica_lag;
@@ -205,6 +206,8 @@ ExitCode Daemon::Serve(absl::Status* status) {
       rpc::Dependencies{server_->port(), *pool_, fs_, *desk_, facts_, &backend_, hand_over});
   dependencies_->reach_of =
       std::bind_front(&access::Guard::ReachOf, guard_.get(), settings_.warehouse.roots);
+  dependencies_->user_of = std::bind_front(&access::Guard::UserOf, guard_.get());
+  dependencies_->reload = std::bind_front(&Daemon::AskForReload, this);
   dependencies_->archive = store_.get();
   dependencies_->roots = &roots_;
   dependencies_->trash = trash_.get();
@@ -274,6 +277,7 @@ void Daemon::WatchCertificate(const wire::TlsFiles& files, bool was_valid, Execu
 monitor::DaemonFacts Daemon::MonitorFacts() const {
   loop::BatchCore& core = server_->core();
   return {.version = facts_.version,
+          .host = HostName(),
           .start_time = facts_.start_time,
           .archive = store_->status(),
           .draining = facts_.draining,

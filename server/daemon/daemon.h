@@ -58,6 +58,7 @@ class Daemon {
     monitor::HttpServer& http;
     Timestamp start_time;
     LocalWarehouseFacts local;
+    std::vector<rpc::SettingFact> settings;
   };
   Daemon(const Settings& settings, const Process& process, std::unique_ptr<meta::MetaStore> store);
   ~Daemon();
@@ -88,7 +89,10 @@ class Daemon {
   // changes the background services they restart, and running compactions are given back.
   // Changes nothing if the TLS files, the token file or the audit log cannot be used.
   absl::Status Reconfigure(const Settings& settings);
-  void RecordReload(const std::string& changed, const absl::Status& outcome);
+  // The calls that have raised SIGHUP. Only a configuration that is read afterwards answers them.
+  std::vector<rpc::ReloadCall> TakeReloadCalls() ABSL_LOCKS_EXCLUDED(reload_mutex_);
+  void RecordReload(const std::string& changed,
+                    const absl::StatusOr<std::vector<rpc::SettingFact>>& outcome);
   void ReopenAuditLog();
 
   // Writes one empty unit through the loop; once it is durable, tells systemd that we live.
@@ -106,6 +110,7 @@ class Daemon {
   void WatchCertificate(const wire::TlsFiles& files, bool was_valid, Executor& executor);
   // On the loop's thread.
   monitor::DaemonFacts MonitorFacts() const;
+  void AskForReload(rpc::ReloadCall call) ABSL_LOCKS_EXCLUDED(reload_mutex_);  // likewise
   ExitCode StartMonitor(absl::Status* status);
   ExitCode StartThrift(absl::Status* status);
   // Puts the wait for unchecked tables, access control and metrics in front of a handler.
@@ -132,6 +137,8 @@ class Daemon {
   absl::Mutex successor_mutex_;
   std::string successor_ ABSL_GUARDED_BY(successor_mutex_);
   bool resigned_ ABSL_GUARDED_BY(successor_mutex_) = false;
+  absl::Mutex reload_mutex_;
+  std::vector<rpc::ReloadCall> reload_calls_ ABSL_GUARDED_BY(reload_mutex_);
   SystemClock clock_;
   fs::UriFileSystem unconfined_fs_;
   fs::ConfinedFileSystem confined_fs_{unconfined_fs_,

@@ -7,6 +7,7 @@
 
 #include "server/daemon/daemon.h"
 #include "server/daemon/security.h"
+#include "server/daemon/signals.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -23,10 +24,24 @@ absl::Duration Until(std::chrono::system_clock::time_point deadline) {
 
 Daemon::~Daemon() { Stop(std::chrono::system_clock::now()); }
 
-void Daemon::RecordReload(const std::string& changed, const absl::Status& outcome) {
+void Daemon::AskForReload(rpc::ReloadCall call) {
+  if (facts_.draining) return;  // a call that is dropped gets SHUTTING_DOWN
+  const absl::MutexLock lock(&reload_mutex_);
+  reload_calls_.push_back(std::move(call));
+  Signals::RaiseReload();
+}
+
+std::vector<rpc::ReloadCall> Daemon::TakeReloadCalls() {
+  const absl::MutexLock lock(&reload_mutex_);
+  return std::exchange(reload_calls_, {});
+}
+
+void Daemon::RecordReload(const std::string& changed,
+                          const absl::StatusOr<std::vector<rpc::SettingFact>>& outcome) {
   server_->port().Post([this, changed, outcome] {
     facts_.reload_failed = !outcome.ok();
-    guard_->Audit("Reload", changed, outcome);
+    if (outcome.ok()) facts_.settings = *outcome;
+    guard_->Audit("Reload", changed, outcome.status());
   });
 }
 
@@ -76,6 +91,7 @@ void Daemon::Stop(std::chrono::system_clock::time_point deadline) {
   if (term_ != nullptr) StopDuties(deadline);
   server_->port().Post([this] {
     facts_.draining = true;
+    TakeReloadCalls();
     health_->SetServing(false);
     checker_->Stop();
   });

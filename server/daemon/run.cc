@@ -90,7 +90,7 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     return kExitConfig;
   }
   if (!line.users_lock.empty()) StopWhenUnused(line.users_lock);
-  return RunServerProcess(line, config.settings, hooks);
+  return RunServerProcess(line, config, hooks);
 }
 
 }  // namespace skep::daemon

@@ -46,4 +46,6 @@ void Signals::RaiseFatal() { ::kill(::getpid(), FatalSignal()); }
 
 void Signals::RaiseHandOver() { ::kill(::getpid(), HandOverSignal()); }
 
+void Signals::RaiseReload() { ::kill(::getpid(), SIGHUP); }
+
 }  // namespace skep::daemon

@@ -17,6 +17,7 @@ class Signals {
   // Makes Wait say kFatal. Thread-safe.
   static void RaiseFatal();
   static void RaiseHandOver();
+  static void RaiseReload();
 };
 
 }  // namespace skep::daemon

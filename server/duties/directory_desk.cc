@@ -65,6 +65,7 @@ absl::StatusOr<state::PlannedCompaction> DryRun(fs::FileSystem& fs,
 absl::StatusOr<AuditRequest> RequestOf(const state::State& state, const TableAudit& audit) {
   SKEP_ASSIGN_OR_RETURN(const state::TableInfo info, state.catalog().GetTable(audit.table));
   AuditRequest request{info.row.id, audit.partitions, audit.mode, {}, audit.planned};
+  request.user = audit.user;
   if (!audit.partitions.empty()) {
     std::erase_if(request.partitions, [&](const std::string& name) {
       return name.empty() ? !info.row.schema.partition_columns.empty()

@@ -24,6 +24,7 @@ struct TableAudit {
   AuditMode mode = AuditMode::kVerify;
   std::vector<std::string> suspects = {};  // files to read whole, relative to the table
   std::vector<std::string> planned = {};   // as in AcceptFilesRequest
+  std::string user = {};                   // who accepts
 };
 
 // Thread-safe. `done` is called once, on any thread; it must return soon.

@@ -28,6 +28,7 @@ struct PartitionDeltas {
 // What the daemon knows outside the state.
 struct DaemonFacts {
   std::string version;
+  std::string host;
   Timestamp start_time{};
   meta::ArchiveStatus archive;
   bool draining = false;

@@ -300,6 +300,7 @@ loop::Service MakeAdminService(const Dependencies& d) {
   AddRootMethods(d, service);
   AddMoveMethods(d, service);
   AddSpaceMethods(d, service);
+  AddDaemonMethods(d, service);
   return service;
 }
 

@@ -24,6 +24,13 @@ class WarehouseRoots;
 
 namespace skep::rpc {
 
+// As v1::Setting.
+struct SettingFact {
+  std::string key, value, source, previous_value, restart_value;
+};
+// Takes the outcome of a reload: all settings, or why the configuration was rejected.
+using ReloadCall = absl::AnyInvocable<void(const absl::StatusOr<std::vector<SettingFact>>&)>;
+
 // What an operator is told about the server itself.
 struct ServerFacts {
   std::string version;
@@ -44,6 +51,7 @@ struct ServerFacts {
   std::string restore_report;  // set while it keeps the initiator and the cleaner off
   bool reload_failed = false;
   std::optional<Timestamp> certificate_expiry;
+  std::vector<SettingFact> settings;
 };
 
 // What the services stand on. All must outlive them; `facts` is used on the loop's thread.
@@ -61,6 +69,8 @@ struct Dependencies {
   meta::ArchivingStore* archive = nullptr;  // without one there are no backups
   duties::TrashKeeper* trash = nullptr;
   monitor::ReadsOverview overview = {};
+  std::function<void(ReloadCall)> reload = {};  // must not block
+  std::function<std::string(const loop::Peer&)> user_of = [](const loop::Peer&) { return ""; };
 };
 
 // Every service of skep.v1 with unary methods. A set of its own for each caller: SessionService
@@ -86,5 +96,6 @@ void AddPlaceMethods(const Dependencies& dependencies, loop::Service& service);
 void AddReplicaMethods(const Dependencies& dependencies, loop::Service& service);
 void AddMoveMethods(const Dependencies& dependencies, loop::Service& service);
 void AddSpaceMethods(const Dependencies& dependencies, loop::Service& service);
+void AddDaemonMethods(const Dependencies& dependencies, loop::Service& service);
 
 }  // namespace skep::rpc

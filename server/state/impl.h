@@ -105,7 +105,12 @@ struct State::Impl {
   std::set<std::pair<Timestamp, CompactionId>>
       outdated;                                    // finished ones, by the time at which they go
   std::vector<CompactionId> blocked_claims;        // some that a worker had to skip
-  std::map<std::string, MonoTime> active_workers;  // until when each counts as active
+  struct ActiveWorker {
+    std::string pool;
+    Timestamp seen{};
+    MonoTime until{};  // when it no longer counts as active
+  };
+  std::map<std::string, ActiveWorker> active_workers;
   struct Suspension {
     TableCondition condition;
     TxnId highest_txn;
@@ -270,7 +275,7 @@ struct State::Impl {
   // Before the table gets the columns and properties of `changed`.
   void KeepFormerDefinition(const TableRow& changed, Now now, Unit& unit);
   // The table has other rows without a commit, so its earlier states cannot be produced.
-  void RestartHistory(TableId table, Now now, Unit& unit);
+  void RestartHistory(TableId table, Now now, Unit& unit, const std::string& user = "");
   // Errors: kNotEnoughHistory if the next change was dated by a wrong clock (clock_correction.cc).
   absl::Status CheckTimeIsKnown(const TableRow& table, Timestamp time) const;
 

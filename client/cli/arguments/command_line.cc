@@ -392,6 +392,7 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   }
   if (invocation.global.dry_run && IsOneOf<CreateTable,
                                            Backup,
+                                           Reload,
                                            HandOver,
                                            CreateToken,
                                            Sql,

@@ -48,6 +48,23 @@ void DefineWarehouseCommands(const CommandGroup& app) {
       "a present or former warehouse root");
 }
 
+void DefineDaemonCommands(const CommandGroup& app) {
+  app.Group("show").Add<ShowWorkers>(
+      "workers",
+      "Lists the compaction workers and what each is doing.\n\nExample:\n  skepctl show workers\n");
+  app.Group("show").Add<ShowSettings>(
+      "settings",
+      "Lists the running daemon's settings and where each comes from.\n\nExample:\n"
+      "  skepctl show settings compactor\n",
+      [](CLI::App& command, auto& options) {
+        command.add_option("name", options.part, "only those whose name contains this");
+      });
+  app.Add<Reload>("reload",
+                  "Makes the daemon read its configuration again.\n"
+                  "It prints what has changed and what needs a restart.\n\nExample:\n"
+                  "  skepctl reload\n");
+}
+
 void DefineSpaceCommands(const CommandGroup& app) {
   const auto add_scope = [](CLI::App& command, auto& options) {
     command.add_option("scope", options.scope, "DB or DB.TABLE; default: the whole warehouse")
@@ -223,6 +240,7 @@ void DefineOperations(const CommandGroup& app) {
   DefineWarehouseCommands(app);
   DefineSpaceCommands(app);
   DefineReplicaCommands(app);
+  DefineDaemonCommands(app);
   app.Add<Backup>("backup",
                   "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
                   "skepctl backup\n");

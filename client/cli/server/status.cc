@@ -21,7 +21,7 @@ std::string DutiesThatAreOff(const v1::GetStatusResponse& reply) {
   const auto& duties = reply.duties();
   std::vector<std::string> off;
   if (!duties.initiator()) off.push_back("initiator");
-  if (duties.workers() == 0) off.push_back("workers");
+  if (duties.workers() == 0) off.push_back("built-in workers");
   if (!duties.cleaner()) off.push_back("cleaner");
   return JoinText(off, ", ");
 }

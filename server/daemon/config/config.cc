@@ -86,9 +86,13 @@ void AddFile(const std::string& path, Layers* layers, Config* config) {
   }
 }
 
-std::string ShowRaw(const std::string& key, const RawValue& value) {
-  if (key == "store.url") return Printable(WithoutPassword(JoinText(value.items, ",")));
-  return JoinText(value.items, ",", fs::PrintableLocation);
+std::string ShowRaw(const RawValue& value) {
+  const auto show = [](const std::string& text) {
+    return fs::PrintableLocation(WithoutPassword(text));
+  };
+  // A flag or a variable may have been split at a comma in a password.
+  return value.type == RawValue::Type::kList ? JoinText(value.items, ",", show)
+                                             : show(JoinText(value.items, ","));
 }
 
 void Apply(const Layers& layers, bool is_reload, Config* config) {
@@ -103,14 +107,15 @@ void Apply(const Layers& layers, bool is_reload, Config* config) {
     config->problems.push_back(fmt::format("{}: {} = {}: must be {}",
                                            given->second.place,
                                            setting.key,
-                                           ShowRaw(setting.key, given->second.value),
-                                           broken));
+                                           ShowRaw(given->second.value),
+                                           PartsWithoutPassword(broken, ' ')));
     others_are_wrong |= !given->second.flag;
   }
   if (config->problems.empty()) {
     for (const BrokenRule& rule : CheckTogether(config->settings, is_reload)) {
       const std::string& place = config->origin.at(rule.key);
-      config->problems.push_back(fmt::format("{}: {}: must be {}", place, rule.key, rule.rule));
+      config->problems.push_back(
+          fmt::format("{}: {}: must be {}", place, rule.key, PartsWithoutPassword(rule.rule, ' ')));
       others_are_wrong |= !place.starts_with("--");
     }
   }

@@ -25,7 +25,10 @@ Reload PlanReload(const Settings& running, const Settings& configured) {
   next.cleaner.retry_max = running.cleaner.retry_max;
   for (const Setting& setting : SettingTable()) {
     if (setting.show(next) != setting.show(running)) reload.applied.push_back(setting.key);
-    if (setting.show(next) != setting.show(configured)) reload.need_restart.push_back(setting.key);
+    const bool differs = setting.key == "store.url"  // which is shown without its password
+                             ? next.store.url != configured.store.url
+                             : setting.show(next) != setting.show(configured);
+    if (differs) reload.need_restart.push_back(setting.key);
   }
   return reload;
 }

@@ -26,7 +26,9 @@ std::string NearestName(std::string_view text, const Names& names) {
   return nearest;
 }
 
-// A connection URL with asterisks in place of its passwords.
-std::string WithoutPassword(std::string url);
+// A URL or a connection string with asterisks in place of its passwords, keys and signatures.
+std::string WithoutPassword(std::string_view text);
+// The same for each part of a list or a sentence.
+std::string PartsWithoutPassword(std::string_view text, char separator);
 
 }  // namespace skep::daemon

@@ -18,6 +18,8 @@
 #include "proto/wire/release.h"
 #include "server/daemon/config/config.h"
 #include "server/daemon/config/reload.h"
+#include "server/daemon/config/setting_table.h"
+#include "server/daemon/config/setting_values.h"
 #include "server/daemon/daemon.h"
 #include "server/daemon/local/local_directory.h"
 #include "server/daemon/logging.h"
@@ -52,10 +54,19 @@ void WarnOfMissingRoots(const Settings& settings) {
   }
 }
 
+absl::Status Rejection(const std::string& problems) {
+  return MakeError(
+      ErrorReason::kInvalidRequest,
+      "nothing has changed; correct the configuration on the server, and reload again:\n" +
+          problems);
+}
+
 class ServerProcess {
  public:
-  ServerProcess(const CommandLine& line, Settings settings, const DaemonHooks& hooks)
-      : line_(line), settings_(std::move(settings)), hooks_(hooks) {}
+  ServerProcess(const CommandLine& line, const Config& config, const DaemonHooks& hooks)
+      : line_(line), settings_(config.settings), hooks_(hooks) {
+    NoteSettings(config, PlanReload(settings_, settings_));
+  }
 
   int Run() {
     if (const absl::Status status = ProtectPages(settings_); !status.ok())
@@ -120,7 +131,7 @@ class ServerProcess {
   Outcome Serve(std::unique_ptr<meta::MetaStore> store, MonoTime begin) {
     standing_by_ = false;
     Daemon daemon(settings_,
-                  {hooks_, *backend_, http_, start_time_, ReadLocalFacts(line_.users_lock)},
+                  {hooks_, *backend_, http_, start_time_, ReadLocalFacts(line_.users_lock), shown_},
                   std::move(store));
     const Daemon::StartResult started = daemon.Start();
     if (started.code != kExitOk) return Fail(started.status, started.code);
@@ -212,22 +223,47 @@ class ServerProcess {
     }
   }
 
+  // Before `settings_` become those of `reload`.
+  void NoteSettings(const Config& config, const daemon::Reload& reload) {
+    shown_.resize(SettingTable().size());
+    for (size_t i = 0; i < shown_.size(); ++i) {
+      const Setting& setting = SettingTable()[i];
+      const auto show = [&](const Settings& settings) {
+        return Printable(PartsWithoutPassword(setting.show(settings), '"'));
+      };
+      const bool waits = std::ranges::count(reload.need_restart, setting.key) > 0;
+      shown_[i] = {setting.key,
+                   show(reload.settings),
+                   waits ? shown_[i].source : Printable(config.origin.at(setting.key)),
+                   std::ranges::count(reload.applied, setting.key) > 0 ? show(settings_) : "",
+                   waits ? show(config.settings) : ""};
+    }
+  }
+
   // A configuration with errors changes nothing. `daemon` is null on a standby.
   void Reload(Daemon* daemon) {
-    const auto record = [daemon](const std::string& changed, const absl::Status& outcome) {
-      if (daemon != nullptr) daemon->RecordReload(changed, outcome);
+    std::vector<rpc::ReloadCall> calls;
+    if (daemon != nullptr) calls = daemon->TakeReloadCalls();
+    const auto record = [&](const std::string& changed, const absl::Status& status) {
+      if (daemon == nullptr) return;
+      absl::StatusOr<std::vector<rpc::SettingFact>> outcome = shown_;
+      if (!status.ok()) outcome = status;
+      daemon->RecordReload(changed, outcome);
+      if (!status.ok()) outcome = Rejection(MessageOf(status));
+      for (rpc::ReloadCall& call : calls) call(outcome);
     };
     const Config config = LoadConfig(line_, ProcessEnvironment(), /*is_reload=*/true);
     for (const std::string& problem : config.problems)
       Log(LogLevel::kError, "config.reload_failed", {{"error", problem}});
     if (!config.problems.empty())
-      return record("", absl::InvalidArgumentError(config.problems.front()));
+      return record("", absl::InvalidArgumentError(JoinText(config.problems, "\n")));
     const auto reload = PlanReload(settings_, config.settings);
     const bool log_changed = reload.settings.log != settings_.log;
     absl::Status status = log_changed ? ConfigureLog(reload.settings.log) : absl::OkStatus();
     if (status.ok() && daemon != nullptr) status = daemon->Reconfigure(reload.settings);
     if (status.ok()) status = ProtectPages(reload.settings);
     if (!status.ok() && log_changed) ConfigureLog(settings_.log).IgnoreError();
+    if (status.ok()) NoteSettings(config, reload);
     record(JoinText(reload.applied, ","), status);
     if (!status.ok())
       return Log(LogLevel::kError, "config.reload_failed", {{"error", MessageOf(status)}});
@@ -241,6 +277,7 @@ class ServerProcess {
 
   const CommandLine& line_;
   Settings settings_;
+  std::vector<rpc::SettingFact> shown_;  // of `settings_`, in the order of SettingTable
   const DaemonHooks& hooks_;
   SystemClock clock_;
   const Timestamp start_time_ = clock_.Now();
@@ -255,7 +292,7 @@ class ServerProcess {
 
 }  // namespace
 
-int RunServerProcess(const CommandLine& line, const Settings& settings, const DaemonHooks& hooks) {
+int RunServerProcess(const CommandLine& line, const Config& config, const DaemonHooks& hooks) {
   // A distribution's Abseil may follow the order of all locks, which costs a tenth of a call: gRPC
   // takes some thirty. What it would find, the tests under ThreadSanitizer find.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
@@ -263,13 +300,13 @@ int RunServerProcess(const CommandLine& line, const Settings& settings, const Da
   Log(LogLevel::kInfo,
       "daemon.start",
       {{"version", kVersion}, {"pid", static_cast<int64_t>(::getpid())}});
-  WarnOfMissingRoots(settings);
-  if (!settings.store.url.empty() && ::getpid() == 1) {
+  WarnOfMissingRoots(config.settings);
+  if (!config.settings.store.url.empty() && ::getpid() == 1) {
     Log(LogLevel::kWarn,
         "failover.no_init",
         {{"advice", "run skepd under an init process: the lease's timer cannot kill process 1"}});
   }
-  ServerProcess process(line, settings, hooks);
+  ServerProcess process(line, config, hooks);
   const int code = process.Run();
   // One that waits for its storage still uses the backend.
   if (meta::ArchivingStore::AnyThreadIsRunning()) ExitWithoutWaiting(static_cast<ExitCode>(code));

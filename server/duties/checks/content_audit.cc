@@ -52,8 +52,12 @@ class ContentAudit {
 
   void Examine(const FileRow& row) { report_.unreadable.Update(Read(row)); }
 
-  AuditReport Store(state::State& state, state::Now now, state::Unit& unit) {
-    for (const state::FileCheck& check : checks_) state.files().NoteFileCheck(check, now, unit);
+  AuditReport Store(state::State& state,
+                    state::Now now,
+                    state::Unit& unit,
+                    const std::string& user) {
+    for (const state::FileCheck& check : checks_)
+      state.files().NoteFileCheck(check, now, unit, user);
     for (const state::RecordUpdate& update : updates_)
       state.files().UpdateRecord(update, now, unit);
     return std::move(report_);
@@ -192,6 +196,7 @@ void AuditContents(CommandPort& port,
                    absl::AnyInvocable<void(absl::StatusOr<AuditReport>)> done) {
   if (request.partitions.empty()) return done(std::move(report));
   const bool accepts = request.mode == AuditMode::kAccept;
+  const std::string user = request.user;
   Ask<FilesToRead>(
       port,
       executor,
@@ -199,7 +204,7 @@ void AuditContents(CommandPort& port,
           state::State& state, state::Now, state::Unit&) {
         return ChooseFiles(state, request, suspects);
       },
-      [&port, &executor, &fs, accepts, report = std::move(report), done = std::move(done)](
+      [&port, &executor, &fs, accepts, user, report = std::move(report), done = std::move(done)](
           absl::StatusOr<FilesToRead> files) mutable {
         if (!files.ok()) return done(files.status());
         // These repeat what the record said. Each file is read again now, or has been found intact.
@@ -214,8 +219,8 @@ void AuditContents(CommandPort& port,
         Ask<AuditReport>(
             port,
             executor,
-            [audit](state::State& state, state::Now now, state::Unit& unit) {
-              return audit->Store(state, now, unit);
+            [audit, user](state::State& state, state::Now now, state::Unit& unit) {
+              return audit->Store(state, now, unit, user);
             },
             std::move(done));
       });

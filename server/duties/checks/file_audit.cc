@@ -248,10 +248,11 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
     const CommitSeq seq = batch.view.write_ids.seq;
     const TableRow listed = batch.view.table;
     const std::set<std::string> known = batch.damaged;
+    const bool accepts = request_.mode == AuditMode::kAccept;
     Ask<bool>(
         port_,
         executor_,
-        [listed, accepts = request_.mode == AuditMode::kAccept, seq, audits, known](
+        [listed, accepts, seq, audits, known, user = request_.user](
             state::State& state, state::Now time, state::Unit& unit) -> absl::StatusOr<bool> {
           SKEP_ASSIGN_OR_RETURN(const state::TableView now, state.catalog().View(listed.id));
           for (const PartitionAudit& audit : *audits)
@@ -265,7 +266,7 @@ class FileAudit : public std::enable_shared_from_this<FileAudit> {
             stale |= known.contains(one.update.partition) && !still.contains(one.update.partition);
           for (const PartitionAudit& audit : *audits) {
             if (!stale || audit.problems.empty())
-              state.files().UpdateRecord(audit.update, time, unit);
+              state.files().UpdateRecord(audit.update, time, unit, user);
           }
           return stale;
         },

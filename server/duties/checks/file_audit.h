@@ -50,6 +50,7 @@ struct AuditRequest {
   std::set<std::string> verify = {};      // also under kRecord
   std::vector<std::string> planned = {};  // as in AcceptFilesRequest
   std::function<bool()> stop = nullptr;
+  std::string user = {};  // who accepts
 };
 
 struct AuditReport {

@@ -106,6 +106,7 @@ absl::Status AuditTableFiles(const Dependencies& d,
           RepairCommand(audit.table, audit.partition));
     }
     audit.planned.assign(request.planned().begin(), request.planned().end());
+    audit.user = d.user_of(context.call.call.peer());
   }
   auto reply = [ticket = context.Defer(d.port), as_reader = audit.mode == duties::AuditMode::kOpen](
                    const absl::StatusOr<duties::AuditReport>& report) mutable {

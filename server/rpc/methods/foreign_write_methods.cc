@@ -164,10 +164,11 @@ absl::Status ListForeignWrites(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status AdoptForeignWrites(const v1::AdoptForeignWritesRequest& request,
+absl::Status AdoptForeignWrites(const Dependencies& d,
+                                const v1::AdoptForeignWritesRequest& request,
                                 Context& context,
                                 v1::AdoptForeignWritesResponse*) {
-  state::Adoption adoption;
+  state::Adoption adoption{.user = d.user_of(context.call.call.peer())};
   SKEP_ASSIGN_OR_RETURN(adoption.table, wire::FromProto(request.table(), "table"));
   for (const v1::ForeignWrite& write : request.writes()) {
     const auto name = acid::ParseDirName(write.name()).value_or(std::nullopt);
@@ -188,7 +189,7 @@ absl::Status AdoptForeignWrites(const v1::AdoptForeignWritesRequest& request,
 
 void AddForeignWriteMethods(const Dependencies& d, loop::Service& service) {
   AddMethod(service, "ListForeignWrites", ListForeignWrites, d);
-  AddMethod(service, "AdoptForeignWrites", AdoptForeignWrites);
+  AddMethod(service, "AdoptForeignWrites", AdoptForeignWrites, d);
 }
 
 }  // namespace skep::rpc

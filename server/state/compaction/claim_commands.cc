@@ -44,9 +44,9 @@ bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
   return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));
 }
 
-void NoteActiveWorker(State::Impl& s, const std::string& worker, Now now) {
-  std::erase_if(s.active_workers, [&](const auto& entry) { return entry.second <= now.mono; });
-  s.active_workers[worker] = now.mono + std::chrono::minutes(1);
+void NoteActiveWorker(State::Impl& s, const std::string& worker, const std::string& pool, Now now) {
+  std::erase_if(s.active_workers, [&](const auto& one) { return one.second.until <= now.mono; });
+  s.active_workers[worker] = {pool, now.wall, now.mono + std::chrono::minutes(1)};
 }
 
 // Tells a worker what has become of the compaction whose claim it has lost.
@@ -105,7 +105,7 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
   constexpr size_t kMaxBlockedClaims = 16;
   const std::string& worker = command.worker;
   const std::string pool = CanonicalPool(command.pool);
-  NoteActiveWorker(s, worker, now);
+  NoteActiveWorker(s, worker, pool, now);
   std::erase_if(s.blocked_claims, [&](CompactionId id) {
     const CompactionRow* row = s.queue.Find(id);
     return row == nullptr || row->state != CompactionState::kInitiated ||
@@ -233,7 +233,9 @@ bool Compactions::WakesCompactors(const Unit& unit) const {
 absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now, Unit& unit) {
   Impl& s = *impl_;
   SKEP_ASSIGN_OR_RETURN(CompactionRow row, s.Claimed(command.id, command.claim, now, unit));
-  NoteActiveWorker(s, row.worker, now);
+  const auto known = s.active_workers.find(row.worker);
+  const std::string pool = known == s.active_workers.end() ? row.pool : known->second.pool;
+  NoteActiveWorker(s, row.worker, pool, now);
   if (MustGiveWay(s, row.txn)) {
     const std::string why = "it gave way to a request for an EXCLUSIVE lock";
     s.EndTxn(row.txn, {AbortCause::kCompaction, Impl::EndedBy::kServer, why}, now, unit);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,7 +18,7 @@ struct EnqueueCompaction {
   std::string initiator;
   std::string reason;
   RequestKey request;
-  std::string pool;            // empty: the table's
+  std::string pool;            // empty: the table's, or else its database's
   int32_t buckets = 0;         // rebalance only
   Properties properties = {};  // for the output, in place of the table's
 };
@@ -90,6 +91,12 @@ struct FinishCompaction {  // failed, or refused because there is nothing to do
   ErrorReason reason = ErrorReason::kUnspecified;  // with kFailed
 };
 
+struct WorkerInfo {
+  std::string pool;
+  std::optional<Timestamp> seen;  // unset: not in the last minute
+  std::vector<CompactionRow> claims;
+};
+
 // ---- cleaning ----
 
 struct Pin {
@@ -153,6 +160,10 @@ class Compactions {
   bool WakesCompactors(const Unit& unit) const;
   // The failed compactions that no later one of their table or partition has followed.
   std::vector<CompactionRow> StandingFailures(size_t limit) const;
+  // Newest first: those of `table`, or without one the finished ones of all tables.
+  std::vector<CompactionRow> Newest(std::optional<TableId> table, size_t limit) const;
+  // By name: those that hold a claim, or were heard from in the last minute.
+  std::map<std::string, WorkerInfo> Workers(Now now) const;
 
   // -- cleaning
   std::vector<CompactionId> ReadyToClean(Now now) const;

@@ -59,7 +59,7 @@ bool Files::HasStoredPartition(TableId table, const std::string& name) const {
   return impl_->registry.HasPartition(table, name);
 }
 
-void Files::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
+void Files::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit, const std::string& user) {
   Impl& s = *impl_;
   if (s.registry.Find(update.table) == nullptr) return;
   if (!update.partition.empty() && !s.registry.HasPartition(update.table, update.partition)) return;
@@ -74,7 +74,7 @@ void Files::UpdateRecord(const RecordUpdate& update, Now now, Unit& unit) {
   // Views and statistics are judged by write ids, so the change takes one.
   if (update.rows_changed) {
     s.SkipWriteIds(update.table, s.registry.Find(update.table)->next_write_id, unit);
-    s.RestartHistory(update.table, now, unit);
+    s.RestartHistory(update.table, now, unit, user);
     // Rows may be numbered differently now, so deletes that are under way must not commit.
     s.marks.Record(update.table, update.partition, WriteOp::kUpdate, unit.seq(), TxnId());
   }
@@ -107,7 +107,7 @@ std::vector<FileRow> Files::OutputFiles(TableId table, const std::string& partit
   return rows;
 }
 
-bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
+bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit, const std::string& user) {
   Impl& s = *impl_;
   FileRow row = check.before;
   const RecordedFile* const known = s.files.Find(row);
@@ -132,7 +132,8 @@ bool Files::NoteFileCheck(const FileCheck& check, Now now, Unit& unit) {
   if (was_damaged) {
     UpdateRecord({.table = row.table, .partition = row.partition, .rows_changed = check.accepted},
                  now,
-                 unit);
+                 unit,
+                 user);
   }
   return true;
 }

@@ -58,6 +58,7 @@ struct Adoption {
   TableName table;
   std::vector<Directory> directories = {};
   IdSet aborted = {};
+  std::string user = {};  // for the history
 };
 
 // What the sweeper needs to decide whether to visit a transactional table.
@@ -90,8 +91,8 @@ class Files {
   // Including dropped ones that await their purge; one empty name for an unpartitioned table.
   std::vector<std::string> StoredPartitions(TableId table) const;
   bool HasStoredPartition(TableId table, const std::string& name) const;
-  // No-op if the table or the partition is gone.
-  void UpdateRecord(const RecordUpdate& update, Now now, Unit& unit);
+  // No-op if the table or the partition is gone. The history names `user` if rows have changed.
+  void UpdateRecord(const RecordUpdate& update, Now now, Unit& unit, const std::string& user = "");
   // Of the newest update, delete or overwrite.
   CommitSeq LastRowChange(TableId table) const;
   // Bracket a pass that records the unrecorded files of all partitions but the `unseen` ones.
@@ -106,7 +107,7 @@ class Files {
   // The files that compactions have written.
   std::vector<FileRow> OutputFiles(TableId table, const std::string& partition) const;
   // Returns false, and does nothing, if the entry is gone or has another size or checksum by now.
-  bool NoteFileCheck(const FileCheck& check, Now now, Unit& unit);
+  bool NoteFileCheck(const FileCheck& check, Now now, Unit& unit, const std::string& user = "");
 
   // -- sweeping
   std::vector<SweepTarget> SweepTargets() const;

@@ -107,7 +107,7 @@ absl::Status Files::Adopt(const Adoption& adoption, Now now, Unit& unit) {
   if (!adoption.directories.empty()) {
     SKEP_RETURN_IF_ERROR(CheckMayAdopt(s, *table));
     SKEP_RETURN_IF_ERROR(AdoptDirectories(s, *table, adoption, unit));
-    s.RestartHistory(id, now, unit);
+    s.RestartHistory(id, now, unit, adoption.user);
     ForgetEarlyWriteIds(id, unit);
     SetCondition(id, {});  // the check must know the transactions that were skipped
   }

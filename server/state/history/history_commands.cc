@@ -141,14 +141,16 @@ void State::Impl::KeepFormerDefinition(const TableRow& changed, Now now, Unit& u
     history.AddFormerColumns(table, unit.seq(), now.wall, unit.effects());
 }
 
-void State::Impl::RestartHistory(TableId table, Now now, Unit& unit) {
+void State::Impl::RestartHistory(TableId table, Now now, Unit& unit, const std::string& user) {
   // Its former source may now have the last copy of any write.
   if (auto promotion = Promotion::Parse(attachments.Find(table, "", kPromotionAttachment))) {
     promotion->received = {};
     attachments.Apply(table, {{"", kPromotionAttachment, promotion->ToString()}}, unit);
   }
   history.AddVersion(
-      table, {.time = now.wall, .seq = unit.seq(), .op = VersionOp::kAcceptFiles}, unit.effects());
+      table,
+      {.time = now.wall, .seq = unit.seq(), .user = user, .op = VersionOp::kAcceptFiles},
+      unit.effects());
   history.Restart(table, now.wall, unit.effects());
 }
 

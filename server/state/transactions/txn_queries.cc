@@ -121,7 +121,7 @@ State::Totals State::Summary(Now now) const {
   totals.locks_held = s.lock_rows.held_components();
   totals.locks_waiting = s.lock_rows.waiting_components();
   totals.lock_waits = s.lock_rows.waits();
-  for (const auto& [name, until] : s.active_workers) totals.active_workers += until > now.mono;
+  for (const auto& [name, one] : s.active_workers) totals.active_workers += one.until > now.mono;
   totals.queued = std::ssize(s.queue.InState(CompactionState::kInitiated));
   totals.working = std::ssize(s.queue.InState(CompactionState::kWorking));
   totals.to_clean = std::ssize(s.queue.InState(CompactionState::kReadyForCleaning));

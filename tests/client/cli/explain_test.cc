@@ -65,7 +65,7 @@ TEST(Status, NamesTheDutiesThatAreOff) {
     return Ok();
   });
   EXPECT_EQ(world.Run({"status"}), kDone) << world.err;
-  EXPECT_THAT(world.out, HasSubstr("off:           workers, cleaner\n"));
+  EXPECT_THAT(world.out, HasSubstr("off:           built-in workers, cleaner\n"));
 }
 
 TEST(Status, SaysThatTheTablesOfTheStoreAreBehind) {
