@@ -137,7 +137,8 @@ struct ExplainCleaner {
   std::string table;
 };
 struct ExplainCompaction {
-  std::string resource;  // DB.TABLE[/PART]
+  std::string resource = "*.*";  // as for FindTargets
+  std::string where;
 };
 struct AbortTransactions {
   std::vector<int64_t> ids;
@@ -153,15 +154,18 @@ struct WatchEvents {
   std::vector<std::string> tables;  // DB[.TABLE]; empty: all
 };
 struct Compact {
-  std::string resource;  // DB.TABLE[/PART]
-  std::string type = "major";
+  std::string resource;  // as for FindTargets
+  std::string where;
+  bool due = false;
+  std::string type;  // empty: the one that is due
   bool wait = false;
   std::string pool;
   int64_t buckets = 0;   // of a rebalance; 0: as many as there are
   std::string order_by;  // of a rebalance
 };
 struct CancelCompactions {
-  std::vector<int64_t> ids;
+  std::vector<std::string> targets;  // ids, or as for FindTargets
+  std::string where;
 };
 struct TrashList {
   std::string target;  // DB.TABLE[/PART] or a directory

@@ -7,6 +7,7 @@
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/errors.h"
 
 namespace skep::client {
 namespace {
@@ -97,28 +98,38 @@ absl::Status PendingCompaction::TakeReply(v1::EnqueueCompactionResponse reply) {
 absl::Status PendingCompaction::Refresh() {
   v1::GetCompactionRequest request;
   request.set_compaction_id(reply_.compaction_id());
-  SKEP_ASSIGN_OR_RETURN(const auto answer, session_->Call(std::move(request)));
-  last_ = answer.compaction();
+  const auto answer = session_->Call(std::move(request));
+  if (tolerates_drop_ && ReasonOf(answer.status()) == ErrorReason::kNoSuchCompaction) {
+    last_.set_state(v1::COMPACTION_STATE_REFUSED);
+    last_.set_nothing_to_do(true);
+    is_own_ = true;
+    return absl::OkStatus();
+  }
+  SKEP_RETURN_IF_ERROR(answer.status());
+  last_ = answer->compaction();
   return absl::OkStatus();
 }
 
 absl::Status PendingCompaction::RefreshAll(std::span<PendingCompaction> all, bool cleaning) {
-  std::multimap<int64_t, PendingCompaction*> stale;
+  std::map<TableName, std::multimap<int64_t, PendingCompaction*>> by_table;
   for (PendingCompaction& one : all) {
     const bool is_ready = one.last_.state() == v1::COMPACTION_STATE_READY_FOR_CLEANING;
-    if (!one.decided() || (cleaning && is_ready)) stale.emplace(one.reply_.compaction_id(), &one);
+    if (!one.decided() || (cleaning && is_ready))
+      by_table[one.table()].emplace(one.reply_.compaction_id(), &one);
   }
-  if (stale.size() > kFewCompactions) {
-    v1::ListCompactionsRequest request;
-    *request.mutable_table() = all.front().request_.table();
-    // The list begins with the table's history, which may be much longer than it is worth.
-    SKEP_ASSIGN_OR_RETURN(auto listed, all.front().session_->List(request, 16 * std::ssize(stale)));
-    for (v1::Compaction& compaction : *listed.mutable_compactions()) {
-      if (const auto found = stale.extract(compaction.compaction_id()))
-        found.mapped()->last_ = std::move(compaction);
+  for (auto& [table, stale] : by_table) {
+    if (stale.size() > kFewCompactions) {
+      v1::ListCompactionsRequest request;
+      wire::ToProto(table, request.mutable_table());
+      // The list begins with the table's history, which may be much longer than it is worth.
+      SKEP_ASSIGN_OR_RETURN(auto listed, all[0].session_->List(request, 16 * std::ssize(stale)));
+      for (v1::Compaction& compaction : *listed.mutable_compactions()) {
+        if (const auto found = stale.extract(compaction.compaction_id()))
+          found.mapped()->last_ = std::move(compaction);
+      }
     }
+    for (const auto& [id, one] : stale) SKEP_RETURN_IF_ERROR(one->Refresh());
   }
-  for (const auto& [id, one] : stale) SKEP_RETURN_IF_ERROR(one->Refresh());
   return absl::OkStatus();
 }
 

@@ -36,14 +36,17 @@ class PendingCompaction {
                                  Joins joins,
                                  std::vector<PendingCompaction>* queued);
   absl::Status Refresh();
-  // Refreshes those that are not decided, and with `cleaning` those that wait for the cleaner. All
-  // must be of one table.
+  // If its table is dropped, it then ends with nothing to do, where Refresh would fail.
+  void TolerateDrop() { tolerates_drop_ = true; }
+  // Refreshes those that are not decided, and with `cleaning` those that wait for the cleaner.
   static absl::Status RefreshAll(std::span<PendingCompaction> all, bool cleaning);
   // The same, but of many it asks only about the newest, as long as that one stays as it is.
   static absl::Status Poll(std::span<PendingCompaction> all, bool cleaning);
   // Replaces another's compaction, once that is decided.
   absl::Status EnqueueAgain();
 
+  TableName table() const { return {request_.table().database(), request_.table().table()}; }
+  v1::CompactionType type() const { return request_.type(); }
   const std::string& partition() const { return request_.partition(); }
   const v1::EnqueueCompactionResponse& reply() const { return reply_; }
   // As last seen. A new compaction has only its id and state until the first Refresh.
@@ -67,6 +70,7 @@ class PendingCompaction {
   v1::EnqueueCompactionResponse reply_;
   v1::Compaction last_;
   bool is_own_ = false;
+  bool tolerates_drop_ = false;
 };
 
 // How long to pause before the next Refresh.

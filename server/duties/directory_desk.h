@@ -58,9 +58,9 @@ class DirectoryDesk final : public DirectoryPort {
   // Dry run. Errors: those of State::Enqueue and compact::PlanCompaction.
   void PlanCompaction(state::EnqueueCompaction command,
                       Done<state::PlannedCompaction> done) override;
+  InitiatorRules rules() const override;
 
  private:
-  InitiatorRules rules() const;
   DutiesAtWork at_work() const;
 
   mutable absl::Mutex mutex_;

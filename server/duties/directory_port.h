@@ -48,6 +48,7 @@ class DirectoryPort {
                                   Done<std::vector<CompactionEntry>> done) = 0;
   virtual void PlanCompaction(state::EnqueueCompaction command,
                               Done<state::PlannedCompaction> done) = 0;
+  virtual InitiatorRules rules() const = 0;
 };
 
 }  // namespace skep::duties

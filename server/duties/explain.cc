@@ -231,12 +231,13 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
   for (size_t i = 0; i < facts.table.partitions.size(); ++i) {
     CompactionEntry entry;
     entry.partition = facts.table.partitions[i];
+    const std::vector<CompactionRow>& rows = facts.of_partition[i];
     if (const auto obstacle = FindObstacle(
-            table, entry.partition, facts.of_partition[i], rules, now, facts.damaged)) {
-      entry.blocked_by = UnderWay(facts.of_partition[i], facts.locked_by[i], at_work, now)
-                             .value_or(obstacle->reason);
+            table, entry.partition, rows, rules, now, facts.damaged, facts.table.database)) {
+      entry.blocked_by =
+          UnderWay(rows, facts.locked_by[i], at_work, now).value_or(obstacle->reason);
     }
-    entry.latest = Latest(facts.of_partition[i]);
+    entry.latest = Latest(rows);
     if (IsTransactional(table.kind)) {
       SKEP_ASSIGN_OR_RETURN(entry.outlook,
                             LookAt(fs,

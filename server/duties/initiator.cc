@@ -101,8 +101,13 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   if (facts.table_gone || facts.unchecked) return NextCandidate();
   const TableRow& table = facts.view.table;
   const std::string& partition = candidate.second;
-  const std::optional<Obstacle> obstacle =
-      FindObstacle(table, partition, facts.of_object, options_.rules, clock_.Now(), facts.damaged);
+  const std::optional<Obstacle> obstacle = FindObstacle(table,
+                                                        partition,
+                                                        facts.of_object,
+                                                        options_.rules,
+                                                        clock_.Now(),
+                                                        facts.damaged,
+                                                        facts.view.database);
   if (obstacle) {
     if (obstacle->until) PutOff(candidate, *obstacle->until);
     if (facts.damaged.contains(partition)) PutOff(candidate, clock_.Now());  // a repair is no write
@@ -142,9 +147,8 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
   } else {
     return NextCandidate();
   }
-  const double cost =
-      static_cast<double>(outlook->facts.delta_count) * static_cast<double>(facts.view.reads + 1);
-  by_cost_.emplace(cost, std::pair(candidate, std::move(command)));
+  by_cost_.emplace(ReaderCost(outlook->facts, facts.view.reads),
+                   std::pair(candidate, std::move(command)));
   NextCandidate();
 }
 

@@ -68,7 +68,7 @@ class Initiator final : public Duty {
 
   // Of the running pass.
   int64_t left_in_pass_ = 0;
-  std::multimap<double, std::pair<Candidate, state::EnqueueCompaction>, std::greater<>> by_cost_;
+  std::multimap<int64_t, std::pair<Candidate, state::EnqueueCompaction>, std::greater<>> by_cost_;
 
   CommitSeq seen_;  // everything up to here was taken
   std::deque<Candidate> todo_;

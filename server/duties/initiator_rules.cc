@@ -13,6 +13,7 @@
 #include "storage/compact/sizes.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 #include "storage/model/properties/ownership.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -137,7 +138,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      std::span<const CompactionRow> of_object,
                                      const InitiatorRules& rules,
                                      Timestamp now,
-                                     const std::set<std::string>& damaged_partitions) {
+                                     const std::set<std::string>& damaged_partitions,
+                                     const Properties& database) {
   if (table.kind == TableKind::kView) return Obstacle{"it is a view", {}};
   if (!IsTransactional(table.kind)) return Obstacle{"the table is external", {}};
   if (!Ownership(table).may_write())
@@ -153,13 +155,33 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
   if (auto obstacle =
           TooManyFailures(of_object, damaged_partitions.contains(partition), rules, now))
     return obstacle;
-  if (compact::AutoCompactionIsOff(table.properties)) {
+  // As in Hive 4, the database's value counts even if it is false.
+  if (compact::AutoCompactionIsOff(database))
+    return Obstacle{"the database has NO_AUTO_COMPACTION=true", {}};
+  if (compact::AutoCompactionIsOff(table.properties) &&
+      !AsciiEqualsIgnoreCase(PropertyIgnoreCase(database, kNoAutoCompactionProperty), "false"))
     return Obstacle{"the table has NO_AUTO_COMPACTION=true", {}};
-  }
   if (partition.empty() && !table.schema.partition_columns.empty()) {
     return Obstacle{"a partitioned table is compacted by partition", {}};
   }
   return std::nullopt;
+}
+
+void ApplyPolicy(const Properties& properties,
+                 const InitiatorRules& rules,
+                 Timestamp now,
+                 absl::FunctionRef<compact::CostFacts()> cost_facts,
+                 Outlook* outlook) {
+  outlook->decision = compact::Decide(outlook->facts, outlook->thresholds);
+  if (!rules.cost || !compact::WeighsCost(outlook->facts, *rules.cost) ||
+      compact::HasThresholds(properties))
+    return;
+  const auto decision = compact::DecideByCost(outlook->facts, cost_facts(), *rules.cost);
+  outlook->decision = decision;
+  outlook->thresholds = decision.thresholds;
+  outlook->after_write_id = decision.after_write_id;
+  if (const auto delay = decision.recheck_in)
+    outlook->recheck = std::min(outlook->recheck.value_or(Timestamp::max()), now + *delay);
 }
 
 absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
@@ -191,17 +213,8 @@ absl::StatusOr<Outlook> LookAt(fs::FileSystem& fs,
     return std::ranges::binary_search(selection.obsolete, listed.name.name);
   });
   WeighAborts(fs, dir, *listing, write_ids.ForCompactor(), rules, now, &outlook);
-  outlook.decision = compact::Decide(outlook.facts, outlook.thresholds);
-  if (rules.cost && !compact::HasThresholds(properties) &&
-      compact::WeighsCost(outlook.facts, *rules.cost)) {
-    const compact::CostDecision decision = compact::DecideByCost(
-        outlook.facts, CostFactsOf(fs, dir, selection, sizes, naming, now), *rules.cost);
-    outlook.decision = decision;
-    outlook.thresholds = decision.thresholds;
-    outlook.after_write_id = decision.after_write_id;
-    if (const auto delay = decision.recheck_in)
-      outlook.recheck = std::min(outlook.recheck.value_or(Timestamp::max()), now + *delay);
-  }
+  const auto cost_facts = [&] { return CostFactsOf(fs, dir, selection, sizes, naming, now); };
+  ApplyPolicy(properties, rules, now, cost_facts, &outlook);
   outlook.urgent = misread && misread->waits_for == 0;
   if (outlook.urgent) outlook.decision = {CompactionType::kMajor, misread->cause};
   // The unused transactions of a batch end without changing the partition.

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
 #include "storage/acid/selection.h"
@@ -53,7 +54,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
                                      std::span<const CompactionRow> of_object,
                                      const InitiatorRules& rules,
                                      Timestamp now,
-                                     const std::set<std::string>& damaged_partitions = {});
+                                     const std::set<std::string>& damaged_partitions = {},
+                                     const Properties& database = {});
 
 // The newest compaction that ran, if it is a major or minor one that failed before publishing.
 const CompactionRow* FindRetry(std::span<const CompactionRow> of_object);
@@ -67,6 +69,19 @@ struct Outlook {
   int64_t after_write_id = 0;        // as in compact::CostDecision
   bool urgent = false;               // Trino cannot read it until it is compacted
 };
+
+// What readers pay for the deltas of a partition whose table has had so many reads.
+inline int64_t ReaderCost(const compact::ObjectFacts& facts, int64_t reads) {
+  return facts.delta_count * (reads + 1);
+}
+
+// Completes an outlook that has its facts and thresholds. `cost_facts` is called only for a large
+// partition.
+void ApplyPolicy(const Properties& properties,
+                 const InitiatorRules& rules,
+                 Timestamp now,
+                 absl::FunctionRef<compact::CostFacts()> cost_facts,
+                 Outlook* outlook);
 
 // `write_ids` in any form: they are read as a compactor's. A directory that is not there
 // has nothing to compact (IN-12), and the decision's reason says that it is missing.

@@ -4,9 +4,11 @@
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/page_token.h"
+#include "server/duties/needs.h"
 #include "server/rpc/commands/compaction_commands.h"
 #include "server/rpc/services.h"
 #include "server/rpc/unary.h"
+#include "server/state/files/files.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
@@ -90,6 +92,54 @@ absl::Status PlanCompaction(const Dependencies& d,
   return absl::OkStatus();
 }
 
+void AddNeed(const TableName& table,
+             const std::string& partition,
+             const duties::Need& need,
+             v1::CompactionNeed* to) {
+  wire::ToProto(table, to->mutable_table());
+  to->set_partition(partition);
+  to->set_cost(need.cost);
+  to->set_delta_count(need.facts.delta_count);
+  to->set_delta_bytes(need.facts.delta_bytes);
+  to->set_base_bytes(need.facts.base_bytes);
+  if (need.due) to->set_due(wire::ToProto(*need.due));
+  to->set_rewrite_bytes(need.rewrite_bytes);
+  to->set_blocked_by(wire::WireText(need.blocked_by));
+  to->set_compaction_id(need.under_way.value());
+}
+
+absl::Status ListNeeds(const Dependencies& d,
+                       const v1::ListCompactionNeedsRequest& request,
+                       Context& context,
+                       v1::ListCompactionNeedsResponse* response) {
+  constexpr size_t kFilesPerPage = 10'000;  // so that other calls wait only for milliseconds
+  const state::Catalog& catalog = context.state.catalog();
+  const uint64_t filter = wire::FilterOf(request);
+  SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.table(), "table"));
+  SKEP_ASSIGN_OR_RETURN(const int64_t page, wire::PageSizeFromProto(request.page_size()));
+  SKEP_ASSIGN_OR_RETURN(const auto after, wire::ReadPageToken(filter, request.page_token()));
+  SKEP_ASSIGN_OR_RETURN(auto partitions, catalog.Partitions(name, after, page + 1));
+  SKEP_ASSIGN_OR_RETURN(const state::TableView view, catalog.View(catalog.FindTable(name)->id));
+  if (!IsTransactional(view.table.kind)) return absl::OkStatus();
+  if (view.table.schema.partition_columns.empty()) partitions = {""};
+  response->set_incomplete(!view.table.files_recorded);
+  const duties::NeedEstimator estimator(context.state, view, d.directories.rules());
+  wire::PageBytes bytes;
+  size_t files = 0;
+  for (int64_t i = 0; i < std::ssize(partitions); ++i) {
+    if (i == page || files > kFilesPerPage) {
+      response->set_next_page_token(wire::MakePageToken(filter, partitions[i - 1]));
+      break;
+    }
+    files += context.state.files().FilesOf(view.table.id, partitions[i]).size();
+    const duties::Need need = estimator.Of(partitions[i], context.now.wall);
+    if (need.cost == 0) continue;
+    AddNeed(name, partitions[i], need, response->add_needs());
+    if (bytes.IsFullWith(*response->needs().rbegin())) files += kFilesPerPage;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 loop::Service MakeCompactionService(const Dependencies& d) {
@@ -99,6 +149,7 @@ loop::Service MakeCompactionService(const Dependencies& d) {
   AddMethod(service, "ListCompactions", List);
   AddMethod(service, "CancelCompaction", Cancel);
   AddMethod(service, "PlanCompaction", PlanCompaction, d);
+  AddMethod(service, "ListCompactionNeeds", ListNeeds, d);
   return service;
 }
 

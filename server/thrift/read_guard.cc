@@ -277,11 +277,11 @@ std::string ReadGuard::RequestCompaction(const TableRow& table,
         const bool under_way = std::ranges::any_of(rows, [](const CompactionRow& row) {
           return row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking;
         });
-        if (const auto obstacle = duties::FindObstacle(
-                table, partition, rows, {}, now.wall, state.files().DamagedPartitions(table.id));
-            obstacle && !under_way) {
-          return absl::FailedPreconditionError(obstacle->reason);
-        }
+        SKEP_ASSIGN_OR_RETURN(const state::TableView view, state.catalog().View(table.id));
+        const auto damaged = state.files().DamagedPartitions(table.id);
+        const auto obstacle =
+            duties::FindObstacle(table, partition, rows, {}, now.wall, damaged, view.database);
+        if (obstacle && !under_way) return absl::FailedPreconditionError(obstacle->reason);
         SKEP_ASSIGN_OR_RETURN(const state::EnqueuedCompaction queued,
                               state.compactions().Enqueue({.table = table.name,
                                                            .partition = partition,

@@ -45,10 +45,6 @@ NewestDeltas ChooseNewestDeltas(const std::vector<DeltaGroup>& groups, int64_t d
   return newest;
 }
 
-bool MinorRunsAsMajor(OutputNaming naming, bool has_deletes) {
-  return naming == OutputNaming::kTrino || (naming == OutputNaming::kHive3 && has_deletes);
-}
-
 CostDecision DecideWhileQuiet(const ObjectFacts& facts,
                               const CostFacts& cost,
                               const CostLimits& limits,
@@ -104,6 +100,10 @@ CostDecision DecideWhileBusy(const ObjectFacts& facts,
 }
 
 }  // namespace
+
+bool MinorRunsAsMajor(OutputNaming naming, bool has_deletes) {
+  return naming == OutputNaming::kTrino || (naming == OutputNaming::kHive3 && has_deletes);
+}
 
 std::vector<DeltaGroup> GroupDeltas(const acid::Selection& selection, const Sizes& sizes) {
   std::vector<DeltaGroup> groups;

@@ -43,6 +43,8 @@ struct CostDecision : Decision {
   Thresholds thresholds = {};  // those that were applied
 };
 
+bool MinorRunsAsMajor(OutputNaming naming, bool has_deletes);
+
 // Whether DecideByCost applies in place of Decide.
 bool WeighsCost(const ObjectFacts& facts, const CostLimits& limits);
 

@@ -7,6 +7,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::compact {
 
@@ -14,7 +15,6 @@ namespace {
 
 constexpr std::string_view kPctProperty = "compactorthreshold.hive.compactor.delta.pct.threshold";
 constexpr std::string_view kNumProperty = "compactorthreshold.hive.compactor.delta.num.threshold";
-constexpr std::string_view kNoAutoCompaction = "no_auto_compaction";
 
 absl::Status BadProperty(std::string_view property,
                          std::string_view value,
@@ -51,8 +51,8 @@ bool HasThresholds(const Properties& properties) {
 }
 
 bool AutoCompactionIsOff(const Properties& properties) {
-  return AsciiEqualsIgnoreCase(TrimBlanks(PropertyIgnoreCase(properties, kNoAutoCompaction)),
-                               "true");
+  return AsciiEqualsIgnoreCase(
+      TrimBlanks(PropertyIgnoreCase(properties, kNoAutoCompactionProperty)), "true");
 }
 
 ObjectFacts FactsOf(const acid::Selection& selection, const Sizes& sizes) {

@@ -38,6 +38,10 @@ CLI::Option* AddSpan(CLI::App& command,
                      std::optional<std::chrono::milliseconds>& span,
                      const char* help);
 
+// For the commands on compaction.
+inline constexpr char kTargetHelp[] = "DB, DB.TABLE or a pattern, and any /COLUMN=VALUE";
+void AddPartitionCondition(CLI::App& command, std::string& where);
+
 // The program, or a word such as `show` that another must follow.
 class CommandGroup {
  public:

@@ -45,6 +45,12 @@ CLI::Option* AddSpan(CLI::App& command,
       ->check(CheckSpan);
 }
 
+void AddPartitionCondition(CLI::App& command, std::string& where) {
+  command.add_option("--where", where, "conditions on partition columns, joined by AND")
+      ->type_name("CONDITIONS")
+      ->check(CheckNotEmpty);
+}
+
 namespace {
 
 void AddTableDirectory(CLI::App& command, TableDirectory& options) {
@@ -66,12 +72,19 @@ void AddTableDirectory(CLI::App& command, TableDirectory& options) {
 }
 
 void AddCancel(const CommandGroup& parent, const std::string& name) {
-  parent.Add<CancelCompactions>(name,
-                                "Cancels queued or running compactions.\n\nExample:\n  skepctl " +
-                                    parent.app().get_name() + " " + name + " 12 13\n",
-                                [](CLI::App& command, auto& options) {
-                                  AddIds(command, options.ids, "compaction ids")->required();
-                                });
+  const std::string words = "  skepctl " + parent.app().get_name() + " " + name;
+  parent.Add<CancelCompactions>(
+      name,
+      "Cancels queued or running compactions.\n\nExamples:\n" + words + " 12 13\n" + words +
+          " '*.*'\n",
+      [](CLI::App& command, auto& options) {
+        command.add_option("targets", options.targets, "compaction ids, or what `compact` takes")
+            ->required()
+            ->check([](const std::string& text) {
+              return text.find_first_not_of("-0123456789") == text.npos ? CheckId(text) : "";
+            });
+        AddPartitionCondition(command, options.where);
+      });
 }
 
 void DefineTables(const CommandGroup& app) {
@@ -172,17 +185,20 @@ void DefineTables(const CommandGroup& app) {
 void DefineWork(const CommandGroup& app) {
   app.Add<Compact>(
       "compact",
-      "Queues a compaction of a table or a partition.\n"
-      "A partitioned table gets one for each partition.\n\nExamples:\n"
+      "Queues compactions of a database, a table or some partitions.\n"
+      "Each partition gets its own.\n\nExamples:\n"
       "  skepctl compact sales.orders --type major --wait\n"
-      "  skepctl compact sales.orders/order_date=2026-10-01 --type minor\n"
+      "  skepctl compact '*.*' --due --wait\n"
+      "  skepctl compact sales --where 'order_date >= \"2026-10-01\"' --type minor\n"
       "  skepctl compact sales.orders --type rebalance --buckets 8 --dry-run\n",
       [](CLI::App& command, auto& options) {
-        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
-            ->required();
-        command.add_option("--type", options.type, "major, minor or rebalance")
-            ->type_name("TYPE")
+        command.add_option("resource", options.resource, kTargetHelp)
             ->required()
+            ->check(CheckNotEmpty);
+        AddPartitionCondition(command, options.where);
+        command.add_flag("--due", options.due, "only the partitions that are due, costliest first");
+        command.add_option("--type", options.type, "major, minor or rebalance; optional with --due")
+            ->type_name("TYPE")
             ->check(CLI::IsMember({"major", "minor", "rebalance"}, CLI::ignore_case));
         AddId(command,
               "--buckets",

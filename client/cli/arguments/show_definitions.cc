@@ -126,11 +126,13 @@ void DefineExplain(const CommandGroup& app) {
       });
   explain.Add<ExplainCompaction>(
       "compaction",
-      "Shows whether a compaction is due, with the counts and thresholds.\n\nExample:\n"
+      "Shows whether a compaction is due, with the counts and thresholds.\n"
+      "Without a table, it ranks the partitions by what they cost readers.\n\nExamples:\n"
+      "  skepctl explain compaction\n"
       "  skepctl explain compaction sales.orders\n",
       [](CLI::App& command, auto& options) {
-        command.add_option("resource", options.resource, "DB.TABLE or DB.TABLE/PARTITION")
-            ->required();
+        command.add_option("resource", options.resource, kTargetHelp)->check(CheckNotEmpty);
+        AddPartitionCondition(command, options.where);
       });
 }
 

@@ -1,9 +1,15 @@
+#include <set>
+
 #include <fmt/format.h>
 
+#include "client/cli/arguments/resource.h"
+#include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
+#include "client/cli/compaction/targets.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/text.h"
 
 namespace skep::cli {
 namespace {
@@ -17,20 +23,55 @@ absl::StatusOr<v1::Compaction> CallWithId(Run& run, int64_t id) {
   return reply.compaction();
 }
 
+// The queued ones come first, so that no worker goes on to the next.
+absl::Status AddUnfinished(Run& run, const Targets& targets, std::vector<int64_t>* ids) {
+  std::vector<int64_t> running;
+  for (const TableRow& table : targets.tables) {
+    v1::ListCompactionsRequest request;
+    *request.mutable_table() = ProtoName(table.name);
+    request.add_states(v1::COMPACTION_STATE_INITIATED);
+    request.add_states(v1::COMPACTION_STATE_WORKING);
+    SKEP_ASSIGN_OR_RETURN(const auto reply, run.List(request));
+    for (const v1::Compaction& one : reply.compactions()) {
+      SKEP_ASSIGN_OR_RETURN(const bool has, targets.Has(table, one.partition()));
+      const bool runs = one.state() == v1::COMPACTION_STATE_WORKING;
+      if (has) (runs ? running : *ids).push_back(one.compaction_id());
+    }
+  }
+  ids->insert(ids->end(), running.begin(), running.end());
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   const bool dry_run = run.global().dry_run;
+  std::vector<int64_t> ids;
+  std::set<int64_t> named;
+  for (const std::string& target : options.targets) {
+    if (const std::optional<int64_t> id = ParseInt64(target)) {
+      if (!options.where.empty())
+        return UsageError("--where takes a table or a database, not an id");
+      named.insert(ids.emplace_back(*id));
+      continue;
+    }
+    SKEP_ASSIGN_OR_RETURN(const Targets targets, FindTargets(run, target, options.where));
+    SKEP_RETURN_IF_ERROR(AddUnfinished(run, targets, &ids));
+  }
+  if (ids.empty()) run.Say("no such compaction is queued or running");
   std::vector<v1::Compaction> compactions;
   std::string text;
   int code = kDone;
-  for (const int64_t id : options.ids) {
+  for (const int64_t id : ids) {
     const auto answer = dry_run ? CallWithId<v1::GetCompactionRequest>(run, id)
                                 : CallWithId<v1::CancelCompactionRequest>(run, id);
     if (!answer.ok()) {
+      const int failure = ExitCodeOf(answer.status());
+      if (!named.contains(id) && (failure == kConflict || failure == kNotFound)) continue;  // ended
       run.PrintError(fmt::format("cancel compaction {}", id), answer.status());
-      code = ExitCodeOf(answer.status());
+      code = failure;
+      if (failure == kUnavailable) break;
       continue;
     }
     const v1::CompactionState state = compactions.emplace_back(*answer).state();

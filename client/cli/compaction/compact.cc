@@ -1,17 +1,21 @@
 #include <algorithm>
+#include <map>
 
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/compaction/compaction_text.h"
+#include "client/cli/compaction/targets.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
-#include "client/cli/output/terminal.h"
+#include "client/cli/output/progress_line.h"
 #include "client/session/pending_compaction.h"
 #include "storage/acid/names.h"
+#include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/hive/row_order.h"
+#include "storage/model/properties/ownership.h"
 #include "storage/model/remedy.h"
 
 namespace skep::cli {
@@ -29,27 +33,66 @@ constexpr milliseconds kCleaningGrace{10'000};
 constexpr auto kReady = v1::COMPACTION_STATE_READY_FOR_CLEANING;
 constexpr auto kRefused = v1::COMPACTION_STATE_REFUSED;
 
-// The partitions to compact: the one that was named, each one of a partitioned table, or none ("").
-absl::StatusOr<std::vector<std::string>> Partitions(Run& run, const Resource& resource) {
-  if (!resource.partition.empty()) return std::vector<std::string>{resource.partition};
-  v1::GetTableRequest request;
-  *request.mutable_name() = ProtoName(resource.name());
-  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
-  if (reply.table().partition_columns().empty()) return std::vector<std::string>{""};
-  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
-  return session->ListPartitions(resource.name());
+// Of more compactions than this, --wait names only those that fail.
+constexpr size_t kMaxListed = 20;
+
+// One type of compaction for some partitions of one table.
+struct Batch {
+  TableName table;
+  std::string type;
+  std::vector<std::string> partitions;  // one empty name for an unpartitioned table
+};
+
+// In the order of their costliest partitions.
+absl::StatusOr<std::vector<Batch>> DueBatches(Run& run, Targets& targets, const std::string& type) {
+  SKEP_ASSIGN_OR_RETURN(const auto needs, targets.Rank(run));
+  std::vector<Batch> batches;
+  std::map<std::pair<TableName, std::string>, size_t> places;
+  int64_t held = 0;
+  for (const v1::CompactionNeed& need : needs) {
+    held += need.blocked_by().empty() ? 0 : 1;
+    if (need.due() == v1::COMPACTION_TYPE_UNSPECIFIED || !need.blocked_by().empty()) continue;
+    Batch batch{{need.table().database(), need.table().table()},
+                type.empty() ? AsciiLower(EnumWord(need.due())) : type};
+    const auto [place, is_new] = places.try_emplace({batch.table, batch.type}, batches.size());
+    if (is_new) batches.push_back(std::move(batch));
+    batches[place->second].partitions.push_back(need.partition());
+  }
+  const std::string see = "; see skepctl explain compaction " + targets.words;
+  if (held > 0) run.Say(Counted(held, "partition") + " held back" + see);
+  return batches;
 }
 
-client::CompactionRequest RequestOf(const Resource& resource,
+absl::StatusOr<std::vector<Batch>> AllBatches(Run& run, Targets& targets, const std::string& type) {
+  SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
+  std::vector<Batch> batches;
+  for (const TableRow& table : targets.tables) {
+    if (!targets.names_table && !Ownership(table).may_write()) continue;
+    Batch batch{table.name, type};
+    if (!targets.partition.empty() || table.schema.partition_columns.empty()) {
+      batch.partitions = {targets.partition};
+    } else {
+      auto names = session->ListPartitions(table.name);
+      SKEP_RETURN_IF_ERROR(targets.PassOver(run, table.name, names.status()));
+      for (std::string& name : std::move(names).value_or(std::vector<std::string>())) {
+        SKEP_ASSIGN_OR_RETURN(const bool has, targets.Has(table, name));
+        if (has) batch.partitions.push_back(std::move(name));
+      }
+    }
+    if (!batch.partitions.empty()) batches.push_back(std::move(batch));
+  }
+  return batches;
+}
+
+client::CompactionRequest RequestOf(const Batch& batch,
                                     const std::string& partition,
                                     const Compact& options) {
   using Kind = client::CompactionKind;
-  const std::string type = AsciiLower(options.type);
-  client::CompactionRequest request{.table = resource.name(),
+  client::CompactionRequest request{.table = batch.table,
                                     .partition = partition,
-                                    .kind = type == "major"   ? Kind::kMajor
-                                            : type == "minor" ? Kind::kMinor
-                                                              : Kind::kRebalance,
+                                    .kind = batch.type == "major"   ? Kind::kMajor
+                                            : batch.type == "minor" ? Kind::kMinor
+                                                                    : Kind::kRebalance,
                                     .pool = options.pool,
                                     .buckets = static_cast<int32_t>(options.buckets)};
   if (!options.order_by.empty())
@@ -57,18 +100,14 @@ client::CompactionRequest RequestOf(const Resource& resource,
   return request;
 }
 
-absl::StatusOr<int> PrintPlans(Run& run,
-                               const Resource& resource,
-                               const std::vector<std::string>& partitions,
-                               const Compact& options) {
-  Json plans = Json::array();
-  std::string text;
-  for (const std::string& partition : partitions) {
+absl::Status AddPlans(
+    Run& run, const Batch& batch, const Compact& options, Json& plans, std::string& text) {
+  for (const std::string& partition : batch.partitions) {
     v1::PlanCompactionRequest request;
     SKEP_ASSIGN_OR_RETURN(*request.mutable_request(),
-                          client::RequestToCompact(RequestOf(resource, partition, options)));
+                          client::RequestToCompact(RequestOf(batch, partition, options)));
     SKEP_ASSIGN_OR_RETURN(const auto plan, run.Call(request));
-    text += Printable(ObjectName(resource.name(), partition));
+    text += Printable(ObjectName(batch.table, partition));
     if (plan.nothing_to_do()) {
       text += ": nothing to do: " + Printable(plan.reason()) + "\n";
     } else {
@@ -78,25 +117,40 @@ absl::StatusOr<int> PrintPlans(Run& run,
       text += "  writes: " + Printable(Joined(plan.outputs())) + "\n";
     }
     SKEP_ASSIGN_OR_RETURN(plans.emplace_back(), JsonOf(plan));
+    plans.back()["table"] = batch.table.ToString();
     plans.back()["partition"] = partition;
   }
-  SKEP_RETURN_IF_ERROR(PrintReply(run, {{"plans", plans}}, text));
-  return kDone;
+  return absl::OkStatus();
+}
+
+void AddBytes(const v1::CompactionBytes& more, v1::CompactionBytes* sum) {
+  sum->set_total(sum->total() + more.total());
+  sum->set_copied(sum->copied() + more.copied());
+  sum->set_rewritten(sum->rewritten() + more.rewritten());
 }
 
 class Compaction {
  public:
-  Compaction(Run& run, const Resource& resource, const Compact& options)
-      : run_(run), resource_(resource), options_(options), type_(AsciiLower(options.type)) {}
+  Compaction(Run& run, Targets& targets, const Compact& options)
+      : run_(run), targets_(targets), options_(options), progress_(run) {}
 
-  absl::StatusOr<int> Start(const std::vector<std::string>& partitions) {
+  absl::StatusOr<int> Start(const std::vector<Batch>& batches) {
     SKEP_ASSIGN_OR_RETURN(client::Session * session, run_.session());
-    const absl::Status status = PendingCompaction::EnqueueAll(*session,
-                                                              RequestOf(resource_, "", options_),
-                                                              partitions,
-                                                              PendingCompaction::Joins::kSufficient,
-                                                              &queue_);
-    for (const PendingCompaction& queued : queue_) Tell(queued);
+    absl::Status status;
+    for (const Batch& batch : batches) {
+      status = PendingCompaction::EnqueueAll(*session,
+                                             RequestOf(batch, "", options_),
+                                             batch.partitions,
+                                             PendingCompaction::Joins::kSufficient,
+                                             &queue_);
+      if (status = targets_.PassOver(run_, batch.table, status); !status.ok()) break;
+    }
+    brief_ = options_.wait && status.ok() && queue_.size() > kMaxListed;
+    if (brief_) run_.Say(Counted(std::ssize(queue_), "compaction") + " queued");
+    for (PendingCompaction& queued : queue_) {
+      if (!targets_.names_table) queued.TolerateDrop();
+      Tell(queued);
+    }
     SKEP_RETURN_IF_ERROR(status);
     return std::ranges::all_of(queue_, &PendingCompaction::is_own) ? kDone : kConflict;
   }
@@ -106,6 +160,8 @@ class Compaction {
     for (const auto* list : {&outdone_, &queue_}) {
       for (const PendingCompaction& queued : *list) {
         SKEP_ASSIGN_OR_RETURN(replies.emplace_back(), JsonOf(queued.reply()));
+        replies.back()["table"] = queued.table().ToString();
+        replies.back()["partition"] = queued.partition();
         if (!options_.wait) continue;
         SKEP_ASSIGN_OR_RETURN(replies.back()["compaction"], JsonOf(queued.last()));
       }
@@ -134,7 +190,7 @@ class Compaction {
     while (true) {
       SKEP_RETURN_IF_ERROR(Ask());
       const Timestamp now = run_.io().clock.Now();
-      if (run_.io().err_is_terminal && now - counted >= kCountInterval) {
+      if (now - counted >= (run_.io().err_is_terminal ? 1 : 15) * kCountInterval) {
         SKEP_RETURN_IF_ERROR(PendingCompaction::RefreshAll(queue_, /*cleaning=*/false));
         counted = now;
         continue;  // one may have to be queued again
@@ -151,13 +207,13 @@ class Compaction {
           pins_checked = now;
         }
       } else if (run_.global().timeout.has_value() && now - start >= *run_.global().timeout) {
-        EndProgress();
+        progress_.Clear();
         run_.Say("not finished after " + FormatSpan(now - start) +
                  "; it continues in the background. " + Reattach());
         return Leave(kWaitTimeout);
       }
       if (run_.io().interrupted) {
-        EndProgress();
+        progress_.Clear();
         run_.Say("detached; " + Names() + " on. " + Reattach());
         return Leave(kInterrupted);
       }
@@ -189,15 +245,16 @@ class Compaction {
   }
 
   void Tell(const PendingCompaction& queued) {
-    if (run_.global().OutputOr(Output::kTable) != Output::kTable) return;
-    const std::string where = ObjectName(resource_.name(), queued.partition());
+    if (brief_ || run_.global().OutputOr(Output::kTable) != Output::kTable) return;
+    const std::string where = ObjectName(queued.table(), queued.partition());
+    const std::string type = AsciiLower(EnumWord(queued.type()));
     const std::string id = "compaction " + std::to_string(queued.reply().compaction_id());
-    std::string line = id + ": " + type_ + " of " + where + ", queued";
+    std::string line = id + ": " + type + " of " + where + ", queued";
     if (!queued.reply().accepted()) {
       line =
           id + " of " + where + " is " + LowerWords(EnumWord(queued.reply().state())) + " already";
       if (!queued.is_own()) {
-        line += ", a " + LowerWords(EnumWord(queued.last().type())) + " one: a " + type_ +
+        line += ", a " + LowerWords(EnumWord(queued.last().type())) + " one: a " + type +
                 " one can be requested when it has ended";
       }
       if (queued.reply().state() == kReady) line += ", and nothing was written since";
@@ -215,7 +272,7 @@ class Compaction {
     SKEP_RETURN_IF_ERROR(PendingCompaction::Poll(queue_, /*cleaning=*/true));
     for (PendingCompaction& queued : queue_) {
       while (queued.decided() && !queued.is_own()) {
-        EndProgress();
+        progress_.Clear();
         outdone_.push_back(queued);
         SKEP_RETURN_IF_ERROR(queued.EnqueueAgain());
         Tell(queued);
@@ -230,7 +287,8 @@ class Compaction {
   // Waiting longer is of no use while a transaction may still read the replaced files.
   bool ReadersPin() {
     v1::ExplainCleanerRequest request;
-    *request.mutable_table() = ProtoName(resource_.name());
+    *request.mutable_table() =
+        ProtoName(std::ranges::find_if(queue_, &PendingCompaction::awaits_cleaner)->table());
     const auto reply = run_.Call(request);
     if (!reply.ok()) return true;
     for (const auto& entry : reply->entries()) {
@@ -240,8 +298,10 @@ class Compaction {
   }
 
   absl::StatusOr<int> Result(milliseconds took) {
-    EndProgress();
-    SKEP_ASSIGN_OR_RETURN(int code, Leave(kDone));
+    progress_.Clear();
+    SKEP_RETURN_IF_ERROR(Leave(kDone).status());
+    int64_t failed = 0, idle = 0;
+    v1::CompactionBytes bytes;
     for (const PendingCompaction& queued : queue_) {
       const bool nothing_to_do = queued.last().nothing_to_do();
       const bool ready = queued.last().state() == kReady;
@@ -260,41 +320,48 @@ class Compaction {
         line +=
             "; the result is visible, and the replaced files are removed when no reader needs them "
             "(skepctl explain cleaner " +
-            resource_.name().ToString() + ")";
+            queued.table().ToString() + ")";
         if (!cleaner_) line += "; the cleaner is off (skepctl doctor says why)";
       } else if (!queued.last().error_message().empty()) {
         line += ": " + queued.last().error_message();
       }
-      if (!fine) code = kFailed;
+      failed += fine ? 0 : 1;
+      idle += fine && nothing_to_do ? 1 : 0;
+      if (queued.succeeded()) AddBytes(queued.last().bytes(), &bytes);
+      if (brief_ && fine) continue;
+      if (brief_) line = ObjectName(queued.table(), queued.partition()) + ": " + line;
       if (fine || !run_.global().quiet) {
         run_.Say(Printable(line));
       } else {
         run_.io().err << "skepctl: " << Printable(line) << std::endl;
       }
     }
-    run_.Say("after " + FormatSpan(took));
-    return code;
+    run_.Say(fmt::format("after {}: {} compacted, {} with nothing to do, {} failed{}",
+                         FormatSpan(took),
+                         std::ssize(queue_) - idle - failed,
+                         idle,
+                         failed,
+                         BytesClause(bytes)));
+    return failed > 0 ? kFailed : kDone;
   }
 
   void ShowProgress(milliseconds elapsed) {
-    if (!run_.io().err_is_terminal || run_.global().quiet) return;
-    const auto decided = std::ranges::count_if(queue_, &PendingCompaction::decided);
-    std::string line =
-        "compacting " + std::to_string(decided) + "/" + std::to_string(queue_.size());
-    for (const PendingCompaction& queued : queue_) {
-      if (queued.decided()) continue;
-      line += " · " + std::to_string(queued.reply().compaction_id()) + " " +
-              LowerWords(EnumWord(queued.last().state()));
-      const std::string percent = PercentAndTimeLeft(queued.last(), run_.io().clock.Now());
-      if (!percent.empty()) line += " " + percent;
-      break;
-    }
-    run_.io().err << ClearLine << line << " · " << FormatSpan(elapsed) << std::flush;
-    progress_ = true;
-  }
-  void EndProgress() {
-    if (progress_) run_.io().err << ClearLine << std::flush;
-    progress_ = false;
+    constexpr size_t kWidth = 20;
+    const size_t decided = std::ranges::count_if(queue_, &PendingCompaction::decided);
+    const auto next = std::ranges::find(queue_, false, &PendingCompaction::decided);
+    if (next == queue_.end()) return progress_.Clear();
+    const v1::CompactionBytes& bytes = next->last().bytes();
+    const size_t part = kWidth * (bytes.copied() + bytes.rewritten()) / (bytes.total() + 1);
+    const std::string percent = PercentAndTimeLeft(next->last(), run_.io().clock.Now());
+    progress_.Show(fmt::format("compacting [{:<{}}] {}/{} · {} {}{} · {}",
+                               std::string((kWidth * decided + part) / queue_.size(), '#'),
+                               kWidth,
+                               decided,
+                               queue_.size(),
+                               next->reply().compaction_id(),
+                               LowerWords(EnumWord(next->last().state())),
+                               percent.empty() ? "" : " " + percent,
+                               FormatSpan(elapsed)));
   }
 
   std::string Names() const {
@@ -303,47 +370,66 @@ class Compaction {
     return std::to_string(queue_.size()) + " compactions go";
   }
   std::string Reattach() const {
-    return "To wait again: skepctl compact " + ShellWord(resource_.ToString()) + " --type " +
-           type_ + (options_.buckets > 0 ? " --buckets " + std::to_string(options_.buckets) : "") +
-           " --wait; to check: skepctl show compactions " + ShellWord(resource_.ToString());
+    std::string words = targets_.words + (options_.due ? " --due" : "");
+    if (!options_.type.empty()) words += " --type " + AsciiLower(options_.type);
+    if (options_.buckets > 0) words += " --buckets " + std::to_string(options_.buckets);
+    words += " --wait; to check: skepctl show compactions";
+    if (targets_.names_table) words += " " + ShellWord(targets_.tables[0].name, targets_.partition);
+    return "To wait again: skepctl compact " + words;
   }
 
   Run& run_;
-  const Resource resource_;
+  Targets& targets_;
   const Compact& options_;
-  const std::string type_;
+  ProgressLine progress_;
   std::vector<PendingCompaction> queue_;
   std::vector<PendingCompaction>
       outdone_;  // those that did less than was asked for, and have ended
   bool cleaner_ = true;
-  bool progress_ = false;
+  bool brief_ = false;
 };
 
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
+  const std::string type = AsciiLower(options.type);
+  if (type.empty() && !options.due)
+    return UsageError("give --type major, minor or rebalance, or --due", {{"field", "type"}});
   if (options.buckets > 0 &&
-      (AsciiLower(options.type) != "rebalance" || options.buckets > acid::kMaxBuckets)) {
+      (type != "rebalance" || options.buckets > acid::kMaxBuckets)) {
     return UsageError(
         "--buckets needs --type rebalance and is at most " + std::to_string(acid::kMaxBuckets),
         {{"field", "buckets"}});
   }
-  SKEP_ASSIGN_OR_RETURN(Resource resource, ParseResource(options.resource, Scope::kTable));
-  SKEP_ASSIGN_OR_RETURN(std::vector<std::string> partitions, Partitions(run, resource));
-  if (partitions.empty()) {
-    run.Say(resource.ToString() + " has no partitions: nothing to compact");
-    return kDone;
+  SKEP_ASSIGN_OR_RETURN(Targets targets, FindTargets(run, options.resource, options.where));
+  if (options.due && targets.names_table && !IsTransactional(targets.tables[0].kind))
+    return MakeError(ErrorReason::kTableNotTransactional, targets.words + " is not transactional");
+  SKEP_ASSIGN_OR_RETURN(const auto batches,
+                        (options.due ? DueBatches : AllBatches)(run, targets, type));
+  if (batches.empty()) {
+    const auto none = targets.words + (options.due ? " has nothing due" : " has no partitions");
+    if (!options.due && options.where.empty() && !targets.conditions.empty())
+      return MakeError(ErrorReason::kInvalidRequest, none + "; SHOW PARTITIONS lists the table's");
+    run.Say(none + ": nothing to compact");
   }
-  if (run.global().dry_run) return PrintPlans(run, resource, partitions, options);
-  Compaction compaction(run, resource, options);
-  SKEP_ASSIGN_OR_RETURN(const int started, compaction.Start(partitions));
+  if (run.global().dry_run) {
+    Json plans = Json::array();
+    std::string text;
+    for (const Batch& batch : batches) {
+      const absl::Status status = AddPlans(run, batch, options, plans, text);
+      SKEP_RETURN_IF_ERROR(targets.PassOver(run, batch.table, status));
+    }
+    SKEP_RETURN_IF_ERROR(PrintReply(run, {{"plans", plans}}, text));
+    return targets.code;
+  }
+  Compaction compaction(run, targets, options);
+  SKEP_ASSIGN_OR_RETURN(const int started, compaction.Start(batches));
   // Ids are known now; JSON waits for the final state.
   const bool print_now = !options.wait || run.global().output == Output::kName;
   if (print_now) SKEP_RETURN_IF_ERROR(compaction.PrintReplies());
-  if (!options.wait) return started;
-  absl::StatusOr<int> code = compaction.Wait();
+  const absl::StatusOr<int> code = options.wait && !batches.empty() ? compaction.Wait() : started;
   if (!print_now) SKEP_RETURN_IF_ERROR(compaction.PrintReplies());
-  return code;
+  return code.ok() && *code == kDone ? targets.code : code;
 }
 
 }  // namespace skep::cli

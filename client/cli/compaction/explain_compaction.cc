@@ -1,6 +1,7 @@
 // `explain cleaner` and `explain compaction`.
 
 #include <set>
+#include <span>
 #include <string>
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
+#include "client/cli/compaction/targets.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/cli/transactions/explain.h"
@@ -83,6 +85,60 @@ std::string DecisionText(const v1::ExplainCompactionResponse& reply, const TimeC
   return text.empty() ? "no partitions\n" : text;
 }
 
+Listing MakeRanking(std::span<const v1::CompactionNeed> needs, const TimeCells& times) {
+  Listing listing{.columns = {{"TABLE"},
+                              {"PARTITION"},
+                              {"COST", false, true},
+                              {"DELTAS", false, true},
+                              {"DUE"},
+                              {"REWRITES", false, true},
+                              {"COMPACTION", false, true},
+                              {"HELD BACK"}}};
+  for (const v1::CompactionNeed& need : needs) {
+    listing.rows.push_back({TableOf(need.table()),
+                            need.partition(),
+                            std::to_string(need.cost()),
+                            std::to_string(need.delta_count()),
+                            LowerWords(EnumWord(need.due())),
+                            need.rewrite_bytes() > 0 ? times.ShowBytes(need.rewrite_bytes()) : "",
+                            IdOrNothing(need.compaction_id()),
+                            need.blocked_by()});
+  }
+  return listing;
+}
+
+absl::Status PrintRanking(Run& run, Targets& targets) {
+  SKEP_ASSIGN_OR_RETURN(const auto needs, targets.Rank(run));
+  int64_t due = 0, due_bytes = 0, held = 0, held_bytes = 0;
+  for (const v1::CompactionNeed& need : needs) {
+    if (need.due() == v1::COMPACTION_TYPE_UNSPECIFIED) continue;
+    ++(need.blocked_by().empty() ? due : held);
+    (need.blocked_by().empty() ? due_bytes : held_bytes) += need.rewrite_bytes();
+  }
+  const Output output = run.global().OutputOr(Output::kTable);
+  const bool for_people = output == Output::kTable || output == Output::kWide;
+  const int64_t limit = run.global().limit > 0 ? run.global().limit : for_people ? 20 : INT64_MAX;
+  const auto shown = std::span(needs).first(std::min<int64_t>(limit, std::ssize(needs)));
+  Json json = {{"partitionsWithDeltas", needs.size()},
+               {"due", {{"partitions", due}, {"rewriteBytes", due_bytes}}},
+               {"heldBack", {{"partitions", held}, {"rewriteBytes", held_bytes}}}};
+  if (output == Output::kJson || output == Output::kJsonl) {
+    SKEP_ASSIGN_OR_RETURN(json["needs"], JsonArrayOf(shown));
+  }
+  SKEP_RETURN_IF_ERROR(PrintList(
+      run, json, {"needs", std::bind_front(MakeRanking, shown), {}, "no partition has deltas"}));
+  if (!for_people || needs.empty()) return absl::OkStatus();
+  std::string text = fmt::format("{} with deltas{}; {} due, with {} to rewrite",
+                                 Counted(std::ssize(needs), "partition"),
+                                 shown.size() < needs.size() ? " (--limit shows more)" : "",
+                                 due,
+                                 FormatBytes(due_bytes));
+  if (held > 0) text += fmt::format("; {} held back, with {}", held, FormatBytes(held_bytes));
+  if (due > 0) text += "\nTo compact what is due: skepctl compact " + targets.words + " --due";
+  run.Say(text);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ExplainCleaner& options) {
@@ -98,11 +154,20 @@ absl::StatusOr<int> RunCommand(Run& run, const ExplainCleaner& options) {
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const ExplainCompaction& options) {
-  SKEP_ASSIGN_OR_RETURN(const Resource resource, ParseResource(options.resource, Scope::kTable));
+  SKEP_ASSIGN_OR_RETURN(Targets targets, FindTargets(run, options.resource, options.where));
+  if (!targets.names_table) {
+    SKEP_RETURN_IF_ERROR(PrintRanking(run, targets));
+    return targets.code;
+  }
   v1::ExplainCompactionRequest request;
-  *request.mutable_table() = ProtoName(resource.name());
-  request.set_partition(resource.partition);
-  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(request));
+  *request.mutable_table() = ProtoName(targets.tables[0].name);
+  request.set_partition(targets.partition);
+  SKEP_ASSIGN_OR_RETURN(const auto all, run.Call(request));
+  v1::ExplainCompactionResponse reply;
+  for (const auto& entry : all.entries()) {
+    SKEP_ASSIGN_OR_RETURN(const bool has, targets.Has(targets.tables[0], entry.partition()));
+    if (has) *reply.add_entries() = entry;
+  }
   SKEP_ASSIGN_OR_RETURN(const Json json, JsonOf(reply));
   SKEP_RETURN_IF_ERROR(PrintExplanation(run, json, DecisionText(reply, TimesOf(run))));
   return kDone;

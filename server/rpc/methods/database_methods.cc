@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 #include "storage/model/properties/known_properties.h"
 
 #include "proto/skep/v1/table_service.pb.h"
@@ -30,6 +31,11 @@ absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatab
   }
   SKEP_ASSIGN_OR_RETURN(row.properties, wire::FromProto(from.properties(), "properties"));
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(row.properties));
+  const std::string off = PropertyIgnoreCase(row.properties, kNoAutoCompactionProperty);
+  if (!off.empty() && AsciiLower(off) != "true" && AsciiLower(off) != "false") {
+    return wire::BadField(kNoAutoCompactionProperty,
+                          "is \"" + Printable(off) + "\" for " + name + "; it takes true or false");
+  }
   return row;
 }
 

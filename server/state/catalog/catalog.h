@@ -124,6 +124,7 @@ struct TableView {
   // The partitions where a compaction may have left files, and those of them where it will go on.
   std::set<std::string> interrupted = {};
   std::set<std::string> resuming = {};
+  Properties database = {};  // of the table's database
 };
 
 // Databases, tables and partitions. A part of State, whose rules apply.

@@ -7,6 +7,7 @@
 
 #include "server/state/impl.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::state {
 namespace {
@@ -42,8 +43,17 @@ bool Catalog::CreateDatabase(const DatabaseRow& row, Unit& unit, const Attachmen
 
 void Catalog::UpdateDatabase(const DatabaseRow& row, const Attachments& attachments, Unit& unit) {
   impl_->recorder.Watch(TableId(), row.name);
-  if (std::exchange(impl_->databases[row.name], row) != row) unit.Add(Put<DatabaseRow>{row});
+  const DatabaseRow former = std::exchange(impl_->databases[row.name], row);
+  if (former != row) unit.Add(Put<DatabaseRow>{row});
   impl_->attachments.Apply(row.name, attachments, unit);
+  if (PropertyIgnoreCase(former.properties, kNoAutoCompactionProperty) ==
+      PropertyIgnoreCase(row.properties, kNoAutoCompactionProperty))
+    return;
+  // The initiator returns to what it has passed over.
+  for (const TableInfo& table : Tables(row.name, "", INT64_MAX)) {
+    for (const char* partition : {"", ChangeLog::kEveryPartition})
+      impl_->changes.Record(table.row.id, partition, unit.seq());
+  }
 }
 
 absl::StatusOr<bool> Catalog::DropDatabase(const std::string& name, Unit& unit) {

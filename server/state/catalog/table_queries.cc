@@ -132,6 +132,7 @@ absl::StatusOr<TableView> Catalog::View(TableId table) const {
   view.write_ids.ids = *s.write_ids.At(row->id, s.published, row->next_write_id);
   view.txns = TxnSnapshot{s.published, *s.txns.At(s.published), TxnId()};
   view.naming = NamingOf(*row, s.options);
+  view.database = s.FindDatabase(row->name.database).value_or(DatabaseRow()).properties;
   if (const auto reads = s.reads.find(table); reads != s.reads.end()) view.reads = reads->second;
   const auto& interrupted = s.queue.interrupted();
   for (auto it = interrupted.lower_bound({table, CompactionId()});

@@ -13,6 +13,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::state {
 
@@ -44,9 +45,12 @@ CompactionRow State::Impl::NewRow(const TableRow& table,
   row.partition = partition;
   row.type = command.type;
   row.initiator = command.initiator;
-  row.pool = CanonicalPool(command.pool.empty()
-                               ? PropertyIgnoreCase(table.properties, "hive.compactor.worker.pool")
-                               : command.pool);
+  std::string pool = command.pool;
+  const DatabaseRow database = FindDatabase(table.name.database).value_or(DatabaseRow());
+  for (const Properties* properties : {&table.properties, &database.properties}) {
+    if (TrimBlanks(pool).empty()) pool = PropertyIgnoreCase(*properties, kWorkerPoolProperty);
+  }
+  row.pool = CanonicalPool(pool);
   row.buckets = command.buckets;
   row.properties = command.properties;
   row.enqueue_time = now.wall;

@@ -46,6 +46,10 @@ absl::StatusOr<FileRecord> Files::RecordOf(TableId table, const std::string& par
   return record;
 }
 
+const RecordedFiles& Files::FilesOf(TableId table, const std::string& partition) const {
+  return impl_->files.FilesOf(table, partition);
+}
+
 std::vector<std::string> Files::StoredPartitions(TableId table) const {
   const TableRow* row = impl_->registry.Find(table);
   if (row == nullptr) return {};

@@ -10,6 +10,7 @@
 #include "server/state/files/table_concerns.h"
 #include "server/state/files/table_condition.h"
 #include "server/state/state.h"
+#include "storage/model/history/encoding.h"
 #include "storage/model/history/retention.h"
 
 namespace skep::state {
@@ -88,6 +89,8 @@ class Files {
   // -- files
   // Also of a dropped table that a snapshot can still read. Errors: kNoSuchTable.
   absl::StatusOr<FileRecord> RecordOf(TableId table, const std::string& partition) const;
+  // Its files without a copy; valid until the next command.
+  const RecordedFiles& FilesOf(TableId table, const std::string& partition) const;
   // Including dropped ones that await their purge; one empty name for an unpartitioned table.
   std::vector<std::string> StoredPartitions(TableId table) const;
   bool HasStoredPartition(TableId table, const std::string& name) const;

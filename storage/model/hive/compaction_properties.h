@@ -1,13 +1,17 @@
 #pragma once
 
-// The table properties that one compaction may override.
+// The properties that steer compaction, and those that one compaction may override.
 
 #include <algorithm>
 #include <string_view>
 
 namespace skep {
 
-// Hive's prefix for them, in WITH OVERWRITE TBLPROPERTIES and in a Thrift request.
+// Of a table or a database.
+inline constexpr char kNoAutoCompactionProperty[] = "no_auto_compaction";
+inline constexpr char kWorkerPoolProperty[] = "hive.compactor.worker.pool";
+
+// Hive's prefix for overrides, in WITH OVERWRITE TBLPROPERTIES and in a Thrift request.
 inline constexpr std::string_view kOverridePrefix = "tblprops.";
 
 // Set by the initiator: a minor compaction may leave alone the deltas up to this write id.

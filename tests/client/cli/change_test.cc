@@ -199,7 +199,11 @@ struct CompactWorld : ToolWorld {
       return Ok();
     });
   }
-  void MakePartitioned() { table.add_partition_columns()->set_name("p"); }
+  void MakePartitioned() {
+    v1::Column& column = *table.add_partition_columns();
+    column.set_name("p");
+    column.set_type("int");
+  }
   int64_t next_id = 12;
   int asked = 0;
   v1::CompactionState final_state = v1::COMPACTION_STATE_SUCCEEDED;
@@ -248,8 +252,8 @@ TEST(Compact, DoesNotPollEachOfMany) {
     return Ok();
   });
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major", "--wait"}), kFailed);
-  EXPECT_THAT(world.err, HasSubstr("compaction 50: failed"));
-  EXPECT_THAT(world.err, HasSubstr("compaction 311: succeeded"));
+  EXPECT_THAT(world.err, HasSubstr("300 compactions queued\nd.t/p=38: compaction 50: failed\n"));
+  EXPECT_THAT(world.err, HasSubstr(": 299 compacted, 0 with nothing to do, 1 failed\n"));
   EXPECT_EQ(world.asked, 5);
   EXPECT_EQ(world.server.RequestsOf<v1::ListCompactionsRequest>().size(), 1u);
 }
@@ -458,7 +462,8 @@ TEST(Compact, PassesRefusalsOn) {
       [](const auto&, auto&) { return Refuse(ErrorReason::kTableNotTransactional); });
   EXPECT_EQ(world.Run({"compact", "d.t", "--type", "major"}), kConflict);
   EXPECT_THAT(world.err, HasSubstr("cannot compact: TABLE_NOT_TRANSACTIONAL"));
-  EXPECT_EQ(world.Run({"compact", "d", "--type", "major"}), kUsage);
+  EXPECT_EQ(world.Run({"compact", "d.t"}), kUsage);
+  EXPECT_THAT(world.err, HasSubstr("--type"));
 }
 
 TEST(CreateTable, SendsWhatWasSaid) {

@@ -249,7 +249,7 @@ TEST(CommandLine, RefusesWhatCannotBe) {
       {{"show", "locks", "--txn", "99999999999999999999"}, "not a number above zero"},
       {{"abort", "transactions", "4", "--user", "ann"}, "--user"},
       {{"abort", "transactions", "-4"}, "-4"},
-      {{"compact", "d.t"}, "--type"},
+      {{"cancel", "compaction", "0"}, "not a number above zero"},
       {{"compact", "d.t", "--type", "tiny"}, "tiny"},
       {{"compact", "d.t", "--type", "tiny"},
        "use one of major, minor, rebalance. Help: skepctl compact --help"},
@@ -285,7 +285,7 @@ TEST(CommandLine, HelpsWithWhatToGiveAndNamesTheOptionsOfAll) {
   EXPECT_THAT(locks, HasSubstr("  resource                    DB, DB.TABLE or DB.TABLE/PARTITION"));
   EXPECT_THAT(locks, HasSubstr("--txn ID "));
   EXPECT_THAT(locks, HasSubstr("Every command also takes --json"));
-  EXPECT_THAT(Answer({"compact", "--help"}).text, HasSubstr("--type TYPE (required)"));
+  EXPECT_THAT(Answer({"compact-dir", "--help"}).text, HasSubstr("--output DIR (required)"));
   EXPECT_THAT(Answer({"create", "table", "--help"}).text,
               HasSubstr("--format FORMAT (default orc)"));
   const std::string all = Answer({"--help"}).text;

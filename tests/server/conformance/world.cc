@@ -147,6 +147,7 @@ class World::NoDirectories final : public duties::DirectoryPort {
   void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {
     done(None());
   }
+  duties::InitiatorRules rules() const override { return {}; }
 
  private:
   static absl::Status None() { return absl::UnimplementedError("no directories here"); }

@@ -44,6 +44,7 @@ class FakeDirectories final : public duties::DirectoryPort {
   void PlanCompaction(state::EnqueueCompaction, Done<state::PlannedCompaction> done) override {
     done(absl::UnknownError("not set"));
   }
+  duties::InitiatorRules rules() const override { return {}; }
 };
 
 }  // namespace skep::rpc

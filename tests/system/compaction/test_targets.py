@@ -1,0 +1,221 @@
+"""Compacting, explaining and cancelling by database, pattern, partial partition and condition."""
+
+import json
+import subprocess
+
+from tests.support.harness import SKEPCTL, DaemonTest, run, wait_for
+
+
+class TargetTest(DaemonTest):
+    def setUp(self):
+        self.db = f"db{next(self.names)}x"
+        self.sql(f"CREATE DATABASE {self.db}")
+
+    def sql(self, text):
+        return self.ctl("sql", text)
+
+    def table(self, name, inserts, *partitions, db=None):
+        """Each of the partitions, which are pairs of y and m, gets so many deltas."""
+        table = f"{db or self.db}.{name}"
+        rows = ", ".join(f"(1, {y}, {m})" for y, m in partitions) or "(1)"
+        self.sql(f"CREATE TABLE {table} (k int) {'PARTITIONED BY (y int, m int)' * bool(partitions)};"
+                 + f"INSERT INTO {table} VALUES {rows};" * inserts)
+        return table
+
+    def json(self, *args):
+        return json.loads(self.ctl(*args, "--json"))
+
+    def ranking(self, *args):
+        return self.json("explain", "compaction", *(args or [self.db]))
+
+    def queued(self, *args):
+        return [f"{one['table'].split('.')[1]}/{one['partition']}".rstrip("/") for one in self.json("compact", *args)["compactions"]]
+
+    def states(self):
+        return [one["state"].removeprefix("COMPACTION_STATE_") for one in self.json("show", "compactions", self.db)["compactions"]]
+
+    def set_off(self, value):
+        self.sql(f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = '{value}')")
+
+
+class WithoutWorkers(TargetTest):
+    daemon_options = ("--compactor.workers", "0")
+
+    def test_each_form_of_target_selects_the_same_for_all_commands(self):
+        orders = self.table("orders", 2, (2025, 1), (2025, 10), (2026, 1), ("NULL", 2))
+        self.table("plain", 2)
+        self.sql(f"CREATE EXTERNAL TABLE {self.db}.outer_t (k int); CREATE VIEW {self.db}.v AS SELECT 1 AS k")
+        a, b, c, null = (f"orders/y={y}/m={m}" for y, m in ((2025, 1), (2025, 10), (2026, 1), ("__HIVE_DEFAULT_PARTITION__", 2)))
+        for target, expected in (
+            ([self.db.upper()], [a, b, c, null, "plain"]),
+            ([f"{self.db[:-1]}?.p*"], ["plain"]),
+            ([f"{orders}/y=2025"], [a, b]),
+            ([f"{orders}/m=01"], [a, c]),
+            ([f"{orders}/y=2025/m=1"], [a]),
+            ([f"{self.db}/y=__HIVE_DEFAULT_PARTITION__"], [null]),
+            ([self.db, "--where", "M > 2"], [b]),
+            ([f"{orders}/y=2025", "--where", "m IN (1, 2)"], [a]),
+            ([orders, "--where", "y < 2000"], []),
+        ):
+            with self.subTest(target):
+                explained = self.ranking(*target)
+                self.assertEqual(sorted(one["partition"] for one in explained.get("needs", explained.get("entries"))),
+                                 sorted(name.partition("/")[2] for name in expected))
+                self.assertEqual(len(self.json("compact", *target, "--type", "major", "--dry-run")["plans"]), len(expected))
+                self.assertEqual(self.queued(*target, "--type", "major"), expected)
+                self.ctl("compact", self.db, "--type", "major")
+                self.assertEqual(self.ctl("cancel", "compaction", *target, "--dry-run").count("would be"), len(expected))
+                self.assertEqual(len(self.json("cancel", "compaction", *target)["compactions"]), len(expected))
+                self.assertEqual(self.states().count("INITIATED"), 5 - len(expected))
+                self.ctl("cancel", "compaction", "*.*")
+                self.assertEqual(set(self.states()), {"CANCELLED"})
+
+    def test_a_wrong_target_changes_nothing(self):
+        self.table("a", 2)
+        orders = self.table("orders", 2, (2025, 1))
+        for message, *target in (
+            ("no database or transactional table matches", "nowhere"),
+            ("no database or transactional table matches", f"{self.db}.x*"),
+            ("has no partition column k", self.db, "--where", "k = 1"),
+            ("has no partition column day", f"{orders}/day=1"),
+            ("has no partitions", f"{orders}/y=1999"),
+            ("soon", self.db, "--where", "y = 'soon'"),
+            ("joined by AND", self.db, "--where", "y = 1 OR y = 2"),
+            ("it is empty", self.db, "--where", ""),
+            ("it is empty", ""),
+        ):
+            with self.subTest(target):
+                self.fails(message, "compact", *target, "--type", "major")
+        self.fails("--due", "compact", self.db)
+        self.fails("not an id", "cancel", "compaction", "1", "--where", "y = 1")
+        self.assertEqual(self.states(), [])
+        self.sql(f"CREATE DATABASE {self.db}_empty")
+        self.assertEqual(self.queued(f"{self.db}_empty", "--type", "major"), [])
+
+    def test_a_refused_table_does_not_stop_the_others(self):
+        self.ctl("create", "table", f"{self.db}.a", "--columns", "k int", "--format", "parquet")
+        self.table("b", 2)
+        self.fails(f"compact {self.db}.a", "compact", self.db, "--type", "rebalance")
+        self.assertEqual(self.states(), ["INITIATED"])
+
+    def test_the_ranking_weighs_reads_agrees_with_the_initiator_and_needs_no_storage(self):
+        many, few = self.table("many", 12, (1, 1)), self.table("few", 3)
+        self.table("none", 0)
+        self.assertEqual([need["table"]["table"] for need in self.ranking()["needs"]], ["many", "few"])
+        self.sql(f"SELECT * FROM {few};" * 80)
+        ranking = self.ranking()
+        self.assertEqual([need["table"]["table"] for need in ranking["needs"]], ["few", "many"])
+        for need, table in zip(ranking["needs"], (few, many), strict=True):
+            [entry] = self.ranking(table)["entries"]
+            self.assertEqual([need[key] for key in ("due", "deltaCount", "deltaBytes")],
+                             [entry[key] for key in ("decision", "deltaCount", "deltaBytes")])
+        self.assertEqual(ranking["due"], {"partitions": 1, "rewriteBytes": int(ranking["needs"][1]["deltaBytes"])})
+        self.assertEqual(self.ranking(self.db, "--limit", "1"), {**ranking, "needs": ranking["needs"][:1]})
+        directory = self.home / f"warehouse/{self.db}.db"
+        directory.rename(self.home / "away")
+        self.assertEqual(self.ranking(), ranking)
+        (self.home / "away").rename(directory)
+        self.stop_daemon()
+        self.start_daemon()
+        self.assertEqual(self.ranking()["due"], ranking["due"])
+
+    def test_an_open_write_holds_back_what_is_due_but_not_the_cost(self):
+        table = self.table("t", 1)
+        with subprocess.Popen([SKEPCTL, "sql"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=self.env, text=True) as writer:
+            print(f"BEGIN; INSERT INTO {table} VALUES (2);", file=writer.stdin, flush=True)
+            wait_for(lambda: any(self.home.glob(f"warehouse/{self.db}.db/t/delta_0000002_*")), "the open write")
+            self.sql(f"INSERT INTO {table} VALUES (3);" * 11)
+            ranking = self.ranking()
+            self.assertEqual((ranking["needs"][0]["deltaCount"], ranking["due"]["partitions"]), ("12", 0))
+            writer.communicate("COMMIT;")
+        self.assertEqual(self.ranking()["due"]["partitions"], 1)
+
+    def test_due_takes_the_costliest_first_and_leaves_what_is_held_back(self):
+        for name, inserts in ("a", 11), ("b", 2), ("c", 14), ("off", 11):
+            self.table(name, inserts)
+        self.ctl("set", "properties", f"{self.db}.off", "NO_AUTO_COMPACTION=true")
+        self.assertEqual(self.ranking()["heldBack"]["partitions"], 1)
+        self.assertEqual(self.queued(self.db, "--due"), ["c", "a"])
+        self.assertEqual(self.queued(self.db, "--due"), ["c", "a"])
+        self.assertEqual(len(self.states()), 2)
+        self.set_off("false")
+        self.assertEqual(self.queued(self.db, "--due"), ["c", "a", "off"])
+
+    def test_the_pool_is_that_of_the_request_the_table_or_the_database(self):
+        self.sql(f"ALTER DATABASE {self.db} SET DBPROPERTIES ('hive.compactor.worker.pool' = 'Night')")
+        asked, own, _ = (self.table(name, 2) for name in "abc")
+        self.ctl("set", "properties", own, "hive.compactor.worker.pool=default")
+        self.ctl("compact", asked, "--type", "major", "--pool", "big")
+        self.ctl("compact", self.db, "--type", "major")
+        self.assertEqual([one["pool"] for one in self.json("show", "compactions", self.db)["compactions"]], ["big", "", "night"])
+
+    def test_a_table_that_is_dropped_does_not_end_the_wait_for_the_others(self):
+        gone, _ = self.table("a", 2), self.table("b", 2)
+        self.start_remote_worker("--name", "elsewhere", "--pool", "other")
+        wait_for(lambda: "elsewhere" in self.ctl("show", "workers"), "the worker")
+        with subprocess.Popen([SKEPCTL, "compact", self.db, "--type", "major", "--wait"], env=self.env, text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as waiting:
+            wait_for(lambda: len(self.states()) == 2, "the requests")
+            self.sql(f"DROP TABLE {gone}")
+            self.start_remote_worker("--name", "here")
+            self.assertIn("1 compacted, 1 with nothing to do, 0 failed", waiting.communicate()[1])
+        self.assertEqual(waiting.returncode, 0)
+
+
+class WithWorkers(TargetTest):
+    def test_waiting_for_many_ends_with_a_summary(self):
+        table = self.table("t", 11, *((1, m) for m in range(25)))
+        self.table("u", 11)
+        done = self.try_ctl("compact", self.db, "--due", "--wait")
+        self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
+        self.assertRegex(done.stderr, r"\nafter .*: 26 compacted, 0 with nothing to do, 0 failed, .* rewritten\n$")
+        self.assertEqual((self.ranking()["needs"], self.queued(self.db, "--due")), ([], []))
+        self.assertEqual(len(self.read(table)), 11 * 25)
+
+    def test_the_ranking_has_every_page(self):
+        self.table("t", 1, *((1, m) for m in range(1001)))
+        self.assertEqual(len({need["partition"] for need in self.ranking()["needs"]}), 1001)
+        self.assertEqual(self.ctl("explain", "compaction", self.db, "--no-headers").count("\n"), 20)
+
+
+class WithInitiator(TargetTest):
+    daemon_options = ("--initiator.enabled", "true", "--initiator.interval", "50ms")
+
+    def test_a_database_turns_automatic_compaction_off_and_on(self):
+        self.fails("true or false", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'yes')")
+        self.set_off("TRUE")
+        table = self.table("t", 12, (1, 1))
+        self.table("u", 12)
+        self.ctl("set", "properties", table, "NO_AUTO_COMPACTION=false")
+        self.sql("CREATE DATABASE control")
+        control = self.table("t", 12, db="control")
+        wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", control, "--json"), "the initiator")
+        self.assertEqual(self.states(), [])
+        self.assertIn("the database has NO_AUTO_COMPACTION=true", self.ctl("explain", "compaction", table))
+        self.set_off("false")
+        wait_for(lambda: self.states() == ["SUCCEEDED"] * 2, "the compactions")
+
+
+class WithRoles(TargetTest):
+    daemon_options = ("--compactor.workers", "0")
+
+    @classmethod
+    def skepd_command(cls):
+        tokens = cls.home / "tokens"
+        (cls.home / "token").write_text(run([SKEPCTL, "token", "create", "ann", "--role", "none", "--file", tokens]).stdout)
+        return [*super().skepd_command(), "--auth.enabled", "true", "--auth.token-file", tokens,
+                "--auth.grants", "own:operator:ann,seen:reader:ann"]
+
+    def test_a_pattern_reaches_only_what_the_roles_allow(self):
+        self.sql("CREATE DATABASE own; CREATE DATABASE seen")
+        for db in "own", "seen", self.db:
+            self.table("t", 11, db=db)
+        as_ann = "--token-file", self.home / "token"
+        self.assertEqual([need["table"]["database"] for need in self.ranking("*.*", *as_ann)["needs"]], ["own", "seen"])
+        self.assertEqual(self.try_ctl("explain", "compaction", self.db, *as_ann).returncode, 5)
+        done = self.try_ctl("compact", "*.*", "--due", *as_ann)
+        self.assertEqual((done.returncode, done.stdout), (5, "compaction 1: major of own.t, queued\n"))
+        self.assertIn("on the database seen", done.stderr)
+        self.ctl("compact", "*.*", "--due")
+        done = self.try_ctl("cancel", "compaction", "*.*", *as_ann)
+        self.assertEqual((done.returncode, done.stdout, self.states()), (5, "compaction 1 cancelled\n", ["INITIATED"]))
