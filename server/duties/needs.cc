@@ -82,6 +82,7 @@ Need NeedEstimator::Of(const std::string& partition, Timestamp now) const {
   Outlook outlook{.facts = compact::FactsOf(selection, found.sizes), .thresholds = thresholds_};
   ApplyPolicy(table.properties, rules_, now, cost_facts, &outlook);
   need.due = outlook.decision.type;
+  need.delta_threshold = outlook.thresholds.delta_num;
 
   const std::vector<CompactionRow> rows =
       state_.compactions().List({.table = table.name, .partition = partition, .limit = INT32_MAX});

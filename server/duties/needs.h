@@ -14,6 +14,7 @@ namespace skep::duties {
 struct Need {
   int64_t cost = 0;
   compact::ObjectFacts facts;  // as readers see the partition
+  int64_t delta_threshold = 0;  // more deltas than this make it due
   std::optional<CompactionType> due;
   int64_t rewrite_bytes = 0;
   std::string blocked_by;
