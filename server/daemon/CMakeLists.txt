@@ -2,8 +2,8 @@
 set(config_sources config/*.cc exit_codes.cc notify.cc signals.cc unix_socket.cc)
 skep_module(server_daemon_config PROFILE cold SOURCES ${config_sources}
   PUBLIC skep::storage_base skep::storage_fs skep::storage_model
-  PRIVATE skep::server_access skep::storage_postgres CLI11::CLI11 tomlplusplus::tomlplusplus fmt::fmt
-          nlohmann_json::nlohmann_json)
+  PRIVATE skep::server_access skep::server_state skep::storage_postgres CLI11::CLI11 tomlplusplus::tomlplusplus
+          fmt::fmt nlohmann_json::nlohmann_json)
 
 skep_module(server_daemon PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc ${config_sources}
   PUBLIC skep::server_access skep::server_daemon_config skep::server_duties skep::server_loop skep::server_monitor

@@ -105,6 +105,7 @@ ExitCode Daemon::OpenLoop(absl::Status* status) {
     store = wrapped_store_.get();
   }
   loop::LoopServer::Options options = LoopOptions(settings_);
+  options.core.state.pools = pools_;
   options.core.state.trash_retention = [this] { return trash_retention_.load(); };
   // A configuration that cannot be read is reported when HDFS is used.
   auto views = fs::remote::ReadMountTables(
@@ -186,7 +187,7 @@ ExitCode Daemon::Serve(absl::Status* status) {
   pool_ = std::make_unique<ThreadExecutor>("skep-pool", 2, clock_);
   desk_ = std::make_unique<duties::DirectoryDesk>(
       ServerRulesOf(settings_),
-      duties::DutiesAtWork{settings_.cleaner.enabled, settings_.compactor.workers > 0},
+      duties::DutiesAtWork{settings_.cleaner.enabled, settings_.compactor.workers > 0, pools_},
       *port_,
       *pool_,
       clock_,
@@ -300,7 +301,8 @@ monitor::DaemonFacts Daemon::MonitorFacts() const {
           .workers = facts_.workers,
           .scrub = scrub_progress_,
           .max_replica_lag = facts_.max_replica_lag,
-          .has_max_replica_lag = facts_.has_max_replica_lag};
+          .has_max_replica_lag = facts_.has_max_replica_lag,
+          .pools = pools_};
 }
 
 ExitCode Daemon::StartMonitor(absl::Status* status) {
@@ -386,7 +388,8 @@ std::function<void()> Daemon::DescribeSettings() {
           "reloaded"}});
   }
   const bool cleaner = settings_.cleaner.enabled && restore_report_.empty();
-  desk_->Configure(ServerRulesOf(settings_), {cleaner, settings_.compactor.workers > 0});
+  pools_->Configure(settings_.compactor.hours, settings_.compactor.budget);
+  desk_->Configure(ServerRulesOf(settings_), {cleaner, settings_.compactor.workers > 0, pools_});
   trash_->AllowDeletion(cleaner);
   store_->Configure(BackupDirectoryOf(settings_), settings_.backup.keep);
   return [this, settings = settings_, report, cleaner] {

@@ -79,9 +79,7 @@ int Run(int argc, char** argv, DaemonHooks hooks) {
     std::fputs(fmt::format("skepd: cannot start: {}\n", MessageOf(status)).c_str(), stderr);
     return kExitCannotCreate;
   }
-  if (line.metastore) {
-    return RunMetastoreProcess(config.settings, *line.metastore, line.worker_name, hooks);
-  }
+  if (line.metastore) return RunMetastoreProcess(config.settings, line, hooks);
   if (!line.worker_server.empty()) {
     const absl::Status status =
         RunWorkerProcess(config.settings, line.worker_server, line.worker_name, hooks);

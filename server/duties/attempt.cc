@@ -1,6 +1,7 @@
 #include "server/duties/attempt.h"
 
 #include <algorithm>
+#include <future>
 #include <optional>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/checked_file_system.h"
 #include "storage/fs/location.h"
+#include "storage/fs/metered_file_system.h"
 #include "storage/model/errors.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/source_errors.h"
@@ -105,6 +107,25 @@ absl::Status Worker::Attempt::Progress(const CompactionBytes& bytes) {
   return watch_->Beat(bytes);
 }
 
+// It returns early if the job must end, which the job finds out at its next Progress.
+void Worker::Attempt::Spend(int64_t bytes, int64_t least) {
+  using std::chrono::milliseconds;
+  const auto goes_on = [this] { return !worker_.pacer_.stopping() && watch_->Beat({}).ok(); };
+  if ((unpaid_ += bytes) < least || !goes_on()) return;
+  const int64_t due = unpaid_.exchange(0);
+  if (due == 0) return;  // another thread is paying
+  std::promise<milliseconds> promise;
+  std::future<milliseconds> pause = promise.get_future();
+  const milliseconds alone(due * 1000 / claimed_.budget);  // if the server cannot be asked
+  queue_.Spend(row_.id, due, [alone, promise = std::move(promise)](const auto& answer) mutable {
+    promise.set_value(answer.value_or(alone));
+  });
+  pause.wait();
+  const MonoTime until = clock_.MonoNow() + pause.get();
+  while (clock_.MonoNow() < until && goes_on())
+    clock_.SleepUntil(std::min<MonoTime>(until, clock_.MonoNow() + milliseconds(100)), {});
+}
+
 absl::Status Worker::Attempt::VerifyFiles(fs::FileSystem& fs) {
   damaged_ = false;
   if (!claimed_.files) return absl::OkStatus();
@@ -144,7 +165,10 @@ void Worker::Attempt::Merge(fs::SyncGroup* syncs) {
   const TxnId spared = request_.earlier ? request_.earlier->txn : TxnId();
   RemoveAbandonedWork(fs_, request_.directory, claimed_.txns, spared);
   const fs::SyncGroup::Scope scope(syncs, request_.directory);
-  result_ = options_.merge(fs_, request_);
+  const int64_t step = std::max<int64_t>(claimed_.budget / 10, 1);
+  fs::MeteredFileSystem metered(fs_, step, [&](int64_t bytes) { Spend(bytes, step); });
+  result_ = options_.merge(claimed_.budget > 0 ? metered : fs_, request_);
+  Spend(0, 1);
   if (!result_.ok() && !request_.id.is_none() && !WillBeResumed(result_.status())) {
     const std::string scratch = acid::CompactorTempDirName(row_.txn);
     fs_.RemoveTree(fs::JoinPath(request_.directory, scratch)).IgnoreError();  // or the sweeper will

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ class Worker::Attempt {
 
  private:
   absl::Status Progress(const CompactionBytes& bytes);
+  // Once at least `least` bytes are unpaid, charges the budget and pauses. Thread-safe.
+  void Spend(int64_t bytes, int64_t least);
   absl::Status VerifyFiles(fs::FileSystem& fs);
   void BlameContents(const absl::Status& error);
   void PreparePublication();
@@ -55,6 +58,7 @@ class Worker::Attempt {
   absl::Status refusal_;      // why the job must not go on
   bool damaged_ = false;      // the directory differs from the claim's record
   std::string damaged_file_;  // an input whose contents are wrong
+  std::atomic<int64_t> unpaid_ = 0;
   state::PublishCompaction publication_;
   std::vector<std::string> unpublished_;  // paths that are invisible until the publication
   Pacer::Finished finished_;

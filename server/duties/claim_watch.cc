@@ -9,15 +9,16 @@ bool IsClaimLost(const absl::Status& status) {
          ReasonOf(status) == ErrorReason::kNoSuchCompaction;
 }
 
-absl::Status ClaimWatch::Beat(const CompactionBytes& progress) {
+absl::Status ClaimWatch::Beat(std::optional<CompactionBytes> progress) {
   {
     absl::MutexLock lock(&mutex_);
     if (!lost_.ok()) return lost_;
+    progress = progress_ = progress.value_or(progress_);
     if (under_way_ || clock_.MonoNow() < next_) return absl::OkStatus();
     under_way_ = true;
   }
   queue_.Heartbeat(
-      {id_, claim_, progress},
+      {id_, claim_, *progress},
       [self = shared_from_this()](const absl::Status& status) { self->Answered(status); });
   return absl::OkStatus();
 }

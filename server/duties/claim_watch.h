@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include <absl/base/thread_annotations.h>
 #include <absl/status/status.h>
@@ -35,8 +36,8 @@ class ClaimWatch : public std::enable_shared_from_this<ClaimWatch> {
         next_(clock.MonoNow() + period) {}
 
   // Sends a renewal if one is due and none is under way. Not OK: the claim is lost, the job must
-  // end.
-  absl::Status Beat(const CompactionBytes& progress) ABSL_LOCKS_EXCLUDED(mutex_);
+  // end. Without `progress`, it is as last given.
+  absl::Status Beat(std::optional<CompactionBytes> progress) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   void Answered(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -48,6 +49,7 @@ class ClaimWatch : public std::enable_shared_from_this<ClaimWatch> {
   const std::chrono::milliseconds period_;
 
   absl::Mutex mutex_;
+  CompactionBytes progress_ ABSL_GUARDED_BY(mutex_);
   MonoTime next_ ABSL_GUARDED_BY(mutex_);
   bool under_way_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Status lost_ ABSL_GUARDED_BY(mutex_);

@@ -110,6 +110,13 @@ void LocalQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done)
       port_, BindCommand(&state::Compactions::BeatClaim, command), std::move(done));
 }
 
+void LocalQueue::Spend(CompactionId id, int64_t bytes, Pause done) {
+  RunDurably<absl::StatusOr<std::chrono::milliseconds>>(
+      port_,
+      [=](auto& state, auto now, auto&) { return state.compactions().Spend(id, bytes, now); },
+      std::move(done));
+}
+
 void LocalQueue::Publish(const state::PublishCompaction& command, Done done) {
   RunDurably<absl::Status>(
       port_, BindCommand(&state::Compactions::Publish, command), std::move(done));

@@ -23,6 +23,7 @@ class LocalQueue final : public state::WorkerQueue {
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
   void ClaimGroup(const state::ClaimCompaction& command, ClaimedGroup done) override;
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Spend(CompactionId id, int64_t bytes, Pause done) override;
   void Publish(const state::PublishCompaction& command, Done done) override;
   void Fail(const state::FinishCompaction& command, Done done) override;
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <absl/synchronization/notification.h>
@@ -35,6 +36,9 @@ void LogRequest(LogLevel level,
        {"reason", reason}});
 }
 
+// Only Hive's initiator names a user in its requests.
+bool IsManualAndQueued(const QueueRow& row) { return row.worker.empty() && row.info.runas.empty(); }
+
 absl::Status OkIfLost(const absl::Status& status) {
   return duties::IsClaimLost(status) ? absl::OkStatus() : status;
 }
@@ -59,9 +63,11 @@ Hive3Queue::Hive3Queue(const hive::ConnectionOptions& connection,
                        const DatabaseOptions& database,
                        const std::string& host,
                        Clock& clock,
-                       fs::FileSystem& fs)
+                       fs::FileSystem& fs,
+                       state::Pools& pools)
     : clock_(clock),
       fs_(fs),
+      pools_(pools),
       client_(connection),
       table_(database),
       executor_("skep-metastore", 1, clock) {
@@ -81,6 +87,21 @@ void Hive3Queue::Heartbeat(const state::HeartbeatCompaction& command, Done done)
   executor_.Post([this, command, done = std::move(done)]() mutable {
     const absl::Status status = CheckHeld(command.id);
     done(status.ok() && clock_.MonoNow() >= next_heartbeat_ ? Renew() : status);
+  });
+}
+
+void Hive3Queue::Spend(CompactionId /*id*/, int64_t bytes, Pause done) {
+  executor_.Post([this, bytes, done = std::move(done)]() mutable {
+    if (clock_.MonoNow() >= next_listing_) {
+      const auto rows = table_.List();
+      const auto is_held_up = [this](const QueueRow& row) {
+        return IsManualAndQueued(row) && !locked_.contains({row.info.dbname, row.info.tablename});
+      };
+      if (rows.ok() && std::ranges::any_of(*rows, is_held_up))
+        return done(std::chrono::milliseconds(0));
+      next_listing_ = clock_.MonoNow() + std::chrono::seconds(2);
+    }
+    done(pools_.Spend("", bytes, clock_.MonoNow()));
   });
 }
 
@@ -120,14 +141,20 @@ Hive3Queue::ClaimResult Hive3Queue::ClaimNext() {
   if (held_) SKEP_RETURN_IF_ERROR(OkIfLost(EndAttempt(table_.PutBack(*held_, /*lost=*/false))));
   if (clock_.MonoNow() >= next_recovery_) SKEP_RETURN_IF_ERROR(Recover());
   std::erase_if(locked_, [&](const auto& table) { return table.second <= clock_.MonoNow(); });
-  SKEP_ASSIGN_OR_RETURN(const std::vector<QueueRow> rows, table_.List());
+  SKEP_ASSIGN_OR_RETURN(std::vector<QueueRow> rows, table_.List());
+  if (pools_.IsLimited("")) std::stable_partition(rows.begin(), rows.end(), IsManualAndQueued);
+  const Timestamp now = clock_.Now();
+  if (pools_.NextStart("", now) > now) std::erase_if(rows, std::not_fn(IsManualAndQueued));
   int attempts = 0;
   for (const QueueRow& row : rows) {
     if (!row.worker.empty() || locked_.contains({row.info.dbname, row.info.tablename})) continue;
     SKEP_RETURN_IF_ERROR(CheckSameMetastore(row));
     if (!same_metastore_ || ++attempts > kMaxAttemptsPerClaim) break;
     ClaimResult claimed = Attempt(row);
-    if (claimed.ok() && claimed->has_value()) return claimed;
+    if (claimed.ok() && claimed->has_value()) {
+      if (!IsManualAndQueued(row)) (*claimed)->budget = pools_.BudgetOf("");
+      return claimed;
+    }
     SKEP_RETURN_IF_ERROR(OkIfLost(claimed.status()));
   }
   return std::nullopt;

@@ -19,16 +19,18 @@ namespace skep::metastore {
 // directory, and shows other workers that this one is alive.
 class Hive3Queue final : public state::WorkerQueue {
  public:
-  // `clock` and `fs` must outlive the queue. `host` is shown with its transactions and locks.
+  // `clock`, `fs` and `pools` must outlive the queue. `host` is shown with its transactions.
   Hive3Queue(const hive::ConnectionOptions& connection,
              const DatabaseOptions& database,
              const std::string& host,
              Clock& clock,
-             fs::FileSystem& fs);
+             fs::FileSystem& fs,
+             state::Pools& pools);
 
   // Requests that Skep cannot run are failed here, and never reach the worker.
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Spend(CompactionId id, int64_t bytes, Pause done) override;
   void Publish(const state::PublishCompaction& command, Done done) override;
   void Fail(const state::FinishCompaction& command, Done done) override;
 
@@ -50,6 +52,7 @@ class Hive3Queue final : public state::WorkerQueue {
 
   Clock& clock_;
   fs::FileSystem& fs_;
+  state::Pools& pools_;
   hive::MetastoreClient client_;
   QueueTable table_;
   hive::OpenTxnRequest owner_;  // its agent is the worker's name
@@ -57,6 +60,7 @@ class Hive3Queue final : public state::WorkerQueue {
   bool same_metastore_ = false;
   MonoTime next_recovery_{};
   MonoTime next_heartbeat_{};
+  MonoTime next_listing_{};               // by Spend
   std::map<TableName, MonoTime> locked_;  // tables whose requests are passed over until then
   std::optional<QueueRow> held_;
   bool handover_sent_ = false;

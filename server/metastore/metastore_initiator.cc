@@ -126,6 +126,11 @@ absl::Status MetastoreInitiator::Consider(const hive::Table& table,
     const std::string pool = PropertyIgnoreCase(*properties, "hive.compactor.worker.pool");
     if (!pool.empty()) request.__set_poolname(pool);
   }
+  // While a request is queued, Hive would refuse a manual one.
+  if (options_.pools.NextStart(request.poolname, now) > now) {
+    survey.settled = false;
+    return absl::OkStatus();
+  }
   return Enqueue(client_, request, options_.name, outlook.decision.reason);
 }
 

@@ -7,6 +7,7 @@
 #include "server/duties/initiator_rules.h"
 #include "server/metastore/target.h"
 #include "server/metastore/written_tables.h"
+#include "server/state/compaction/pools.h"
 
 namespace skep::metastore {
 
@@ -18,6 +19,7 @@ class MetastoreInitiator {
     std::string name;
     std::string pool;  // for tables and databases that name none
     duties::InitiatorRules rules;
+    const state::Pools& pools;
   };
 
   // `clock` and `fs` must outlive the initiator.

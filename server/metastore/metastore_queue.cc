@@ -8,6 +8,7 @@
 #include "server/duties/claim_watch.h"
 #include "server/metastore/recovery.h"
 #include "server/metastore/requests.h"
+#include "server/state/compaction/compaction_rules.h"
 #include "storage/base/log.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -17,6 +18,11 @@ namespace skep::metastore {
 namespace {
 
 constexpr int kMaxRefusalsPerClaim = 64;
+
+// Hive records the initiator of ALTER TABLE … COMPACT as "HOST-manual".
+bool IsManual(const hive::CompactionEntry& entry) {
+  return entry.initiatorId.empty() || entry.initiatorId.ends_with("manual");
+}
 
 absl::Status CheckEntry(const std::optional<hive::CompactionEntry>& entry,
                         const std::string& worker,
@@ -56,10 +62,12 @@ absl::StatusOr<bool> CheckShowsTransactions(hive::MetastoreClient& client,
 MetastoreQueue::MetastoreQueue(const hive::ConnectionOptions& connection,
                                std::string host,
                                Clock& clock,
-                               fs::FileSystem& fs)
+                               fs::FileSystem& fs,
+                               state::Pools& pools)
     : host_(std::move(host)),
       clock_(clock),
       fs_(fs),
+      pools_(pools),
       client_(connection),
       executor_("skep-metastore", 1, clock) {}
 
@@ -77,6 +85,13 @@ void MetastoreQueue::Heartbeat(const state::HeartbeatCompaction& command, Done d
     absl::Status status = CheckHeld(command.id);
     if (status.ok() && clock_.MonoNow() >= held_->next_heartbeat) status = Renew();
     done(status);
+  });
+}
+
+void MetastoreQueue::Spend(CompactionId /*id*/, int64_t bytes, Pause done) {
+  executor_.Post([this, bytes, done = std::move(done)]() mutable {
+    if (FindManualRequest() > 0) return done(std::chrono::milliseconds(0));
+    done(pools_.Spend(pool_, bytes, clock_.MonoNow()));
   });
 }
 
@@ -101,6 +116,7 @@ void MetastoreQueue::Fail(const state::FinishCompaction& command, Done done) {
 
 MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompaction& command) {
   worker_ = command.worker;
+  pool_ = state::CanonicalPool(command.pool);
   if (held_ || clock_.MonoNow() >= next_recovery_) SKEP_RETURN_IF_ERROR(Recover());
   if (hive::IsCdp(config_.version) && config_.version != checked_version_) {
     SKEP_ASSIGN_OR_RETURN(const bool known, CheckShowsTransactions(client_, config_.version));
@@ -111,12 +127,25 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
   request.__set_workerId(worker_);
   request.__set_workerVersion(config_.version);  // any other version raises a warning in Hive
   if (!command.pool.empty() && command.pool != "default") request.__set_poolName(command.pool);
+  const Timestamp now = clock_.Now();
+  const bool is_closed = pools_.NextStart(pool_, now) > now;
+  const int64_t manual = FindManualRequest();
+  if (is_closed && manual == 0) return std::nullopt;
   for (int i = 0; i < kMaxRefusalsPerClaim; ++i) {
     SKEP_ASSIGN_OR_RETURN(const auto info, client_.ClaimCompaction(request));
     if (!info) break;
     held_ = Held{.info = *info};
+    SKEP_ASSIGN_OR_RETURN(const bool can_wait, HeldCanWait());
+    // A worker cannot choose among the requests, so it moves those in its way to the back.
+    if (can_wait && (is_closed || info->id < manual)) {
+      SKEP_RETURN_IF_ERROR(
+          Finish(CompactionState::kInitiated, "queued again, behind a manual request", false));
+      if (info->id > manual) break;
+      continue;
+    }
     ClaimResult claimed = Prepare();
     if (claimed.ok() && !claimed->has_value()) continue;
+    if (claimed.ok() && can_wait) (*claimed)->budget = pools_.BudgetOf(pool_);
     if (claimed.ok() || absl::IsUnavailable(claimed.status())) return claimed;
     const ErrorReason reason = ReasonOf(claimed.status());
     const bool refused =
@@ -131,6 +160,23 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
         Finish(refused ? CompactionState::kRefused : CompactionState::kFailed, message, false));
   }
   return std::nullopt;
+}
+
+// The oldest one that is queued in a pool with limits, or 0. After an error, a later call finds it.
+int64_t MetastoreQueue::FindManualRequest() {
+  if (!pools_.IsLimited(pool_) || clock_.MonoNow() < next_listing_) return 0;
+  for (const auto& entry : client_.CompactionsIn(hive::kStateInitiated)
+                               .value_or(std::vector<hive::CompactionEntry>())) {
+    if (IsManual(entry) && state::CanonicalPool(entry.poolName) == pool_) return entry.id;
+  }
+  next_listing_ = clock_.MonoNow() + std::chrono::seconds(2);
+  return 0;
+}
+
+absl::StatusOr<bool> MetastoreQueue::HeldCanWait() {
+  if (!pools_.IsLimited(pool_)) return false;
+  SKEP_ASSIGN_OR_RETURN(const auto entry, client_.FindCompaction(held_->info.id));
+  return entry && !IsManual(*entry);
 }
 
 absl::Status MetastoreQueue::Recover() {
@@ -245,7 +291,7 @@ absl::Status MetastoreQueue::Finish(CompactionState state,
     SKEP_RETURN_IF_ERROR(client_.MarkRefused(held.info, message));
     // An entry cannot be put back. A refusal, unlike a failure, does not hold up Hive's initiator.
     if (state == CompactionState::kInitiated) {
-      SKEP_RETURN_IF_ERROR(Enqueue(client_, held.info, worker_, message));
+      SKEP_RETURN_IF_ERROR(Enqueue(client_, held.info, entry->initiatorId, message));
     }
   }
   held_.reset();

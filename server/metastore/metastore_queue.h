@@ -14,16 +14,18 @@ namespace skep::metastore {
 // The compaction queue of Hive 4 or CDP, for one worker. Calls run in order on their own thread.
 class MetastoreQueue final : public state::WorkerQueue {
  public:
-  // `clock` and `fs` must outlive the queue. `host` is shown with its transactions and locks.
+  // `clock`, `fs` and `pools` must outlive the queue. `host` is shown with its transactions.
   MetastoreQueue(const hive::ConnectionOptions& connection,
                  std::string host,
                  Clock& clock,
-                 fs::FileSystem& fs);
+                 fs::FileSystem& fs,
+                 state::Pools& pools);
 
   // Requests that Skep cannot run are refused or failed here, and never reach the worker.
   void Claim(const state::ClaimCompaction& command, Claimed done) override;
   // May be called often: it asks the metastore only as often as its transaction timeout requires.
   void Heartbeat(const state::HeartbeatCompaction& command, Done done) override;
+  void Spend(CompactionId id, int64_t bytes, Pause done) override;
   void Publish(const state::PublishCompaction& command, Done done) override;
   void Fail(const state::FinishCompaction& command, Done done) override;
 
@@ -39,6 +41,8 @@ class MetastoreQueue final : public state::WorkerQueue {
   };
 
   ClaimResult ClaimNext(const state::ClaimCompaction& command);
+  int64_t FindManualRequest();
+  absl::StatusOr<bool> HeldCanWait();
   absl::Status Recover();
   ClaimResult Prepare();
   absl::Status OpenAndLock();
@@ -51,8 +55,11 @@ class MetastoreQueue final : public state::WorkerQueue {
   const std::string host_;
   Clock& clock_;
   fs::FileSystem& fs_;
+  state::Pools& pools_;
   hive::MetastoreClient client_;
   std::string worker_;
+  std::string pool_;  // canonical
+  MonoTime next_listing_{};
   MetastoreConfig config_;
   std::string checked_version_;  // of a CDP that was found fit for a worker
   MonoTime next_recovery_{};

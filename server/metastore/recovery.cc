@@ -34,9 +34,7 @@ absl::StatusOr<bool> WasLostBefore(hive::MetastoreClient& client,
   return lost;
 }
 
-absl::Status Release(hive::MetastoreClient& client,
-                     const hive::CompactionEntry& entry,
-                     const std::string& worker) {
+absl::Status Release(hive::MetastoreClient& client, const hive::CompactionEntry& entry) {
   SKEP_ASSIGN_OR_RETURN(const bool lost_before, WasLostBefore(client, entry));
   // It may have been published before the transactions were listed.
   SKEP_ASSIGN_OR_RETURN(const auto now, client.FindCompaction(entry.id));
@@ -55,7 +53,7 @@ absl::Status Release(hive::MetastoreClient& client,
       {{"compaction_id", entry.id},
        {"table", ObjectName({entry.dbname, entry.tablename}, entry.partitionname)},
        {"reason", message}});
-  return again ? Enqueue(client, InfoOf(entry), worker, kWorkerLost) : absl::OkStatus();
+  return again ? Enqueue(client, InfoOf(entry), entry.initiatorId, kWorkerLost) : absl::OkStatus();
 }
 
 }  // namespace
@@ -68,7 +66,7 @@ absl::Status ReleaseLostEntries(hive::MetastoreClient& client,
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, client.GetTxns());
   for (const hive::CompactionEntry& entry : working) {
     if (entry.workerid != worker && !IsAbandoned(entry, txns, cutoff)) continue;
-    absl::Status status = Release(client, entry, worker);
+    absl::Status status = Release(client, entry);
     if (absl::IsUnavailable(status)) return status;
     if (status.ok()) continue;
     // One entry that cannot be released must not stop the worker.

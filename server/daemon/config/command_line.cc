@@ -44,7 +44,7 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
       "The warehouse must be mounted at the same path as on the server. Of the settings (skepd "
       "--help),\n"
       "--compactor.workers, --compactor.threads, --compactor.pool, --compactor.resume-size and\n"
-      "--log.* apply.\n"
+      "--log.* apply. With --metastore, so do --compactor.hours and --compactor.budget.\n"
       "Credentials for --server: SKEP_TLS_CA, SKEP_TLS_CERT, SKEP_TLS_KEY and SKEP_TOKEN_FILE.");
   MetastoreOptions metastore;
   CLI::Option* metastore_uris = AddMetastoreFlags(*worker, metastore);
@@ -105,6 +105,10 @@ CommandLine ParseCommandLine(int argc, const char* const* argv) {
     app.parse(argc, argv);
     if (*worker && !*metastore_uris && line.worker_server.empty()) {
       throw CLI::RequiredError("--server or --metastore");
+    }
+    for (const char* flag : {"--compactor.hours", "--compactor.budget"}) {
+      if (!line.worker_server.empty() && app.count(flag) > 0)
+        throw CLI::ValidationError(flag, "set it on the server, which applies it to its workers");
     }
     if (*restoring && restore.backup.empty() && !current) throw CLI::RequiredError("backup");
   } catch (const CLI::CallForHelp&) {

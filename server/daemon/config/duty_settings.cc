@@ -4,12 +4,25 @@
 #include <thread>
 
 #include "server/daemon/config/setting_groups.h"
+#include "server/state/compaction/pools.h"
 
 namespace skep::daemon {
 namespace {
 
 std::string DefaultWorkers() {
   return std::to_string(std::max(1u, std::thread::hardware_concurrency() / 4));
+}
+
+Item ReadHours(const std::string& entry) {
+  if (state::Pools().Configure({entry}, {})) return {entry, ""};
+  return {"",
+          R"(two different times and a zone of the tz database, as in "22:00-06:00 Europe/Berlin" )"
+          R"(or "POOL=00:00-24:00 UTC")"};
+}
+
+Item ReadBudget(const std::string& entry) {
+  if (state::Pools().Configure({}, {entry})) return {entry, ""};
+  return {"", R"(a size of at least 1KiB, as in "50MiB" or "POOL=1GiB", or "0B" for no limit)"};
 }
 
 }  // namespace
@@ -100,6 +113,16 @@ void AddCompactionKeys(std::vector<Setting>* table) {
                                "After this wait the default pool takes requests of other pools.",
                                milliseconds(0),
                                365 * kDay));
+  table->push_back(ListKey(
+      SKEP_FIELD(compactor.hours),
+      {},
+      R"(When automatic compactions start: "[POOL=]22:00-06:00 Europe/Berlin". Empty: always.)",
+      ReadHours));
+  table->push_back(ListKey(
+      SKEP_FIELD(compactor.budget),
+      {},
+      R"(What a pool's automatic compactions may read and write per second: "[POOL=]50MiB".)",
+      ReadBudget));
 }
 
 void AddCleanerKeys(std::vector<Setting>* table) {

@@ -5,6 +5,7 @@
 
 #include "server/access/trust.h"
 #include "server/daemon/config/setting_table.h"
+#include "server/state/compaction/pools.h"
 #include "storage/base/endpoint.h"
 #include "storage/fs/file_system.h"
 #include "storage/fs/location.h"
@@ -79,6 +80,8 @@ std::vector<BrokenRule> CheckTogether(const Settings& settings, bool is_reload) 
   if (settings.server.max_in_flight_per_client > settings.server.max_in_flight) {
     broken.push_back({"server.max_in_flight_per_client", "not above server.max_in_flight"});
   }
+  if (!state::Pools().Configure({}, settings.compactor.budget))
+    broken.push_back({"compactor.budget", "given only once for each pool"});
   CheckSecurity(settings, &broken);
   if (!is_reload) CheckListeners(settings, &broken);
   const auto& roots = settings.warehouse.roots;

@@ -119,6 +119,8 @@ struct Settings {
     std::string naming;  // "hive3", "hive4"
     std::string pool;
     std::chrono::milliseconds pool_timeout{0};
+    std::vector<std::string> hours;  // both as state::Pools takes them
+    std::vector<std::string> budget;
     int64_t aborted_count_threshold = 0;
     std::chrono::milliseconds aborted_age_threshold{0};
     bool operator==(const Compactor&) const = default;

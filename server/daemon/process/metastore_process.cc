@@ -12,6 +12,7 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <fmt/format.h>
 
+#include "server/daemon/config/config.h"
 #include "server/daemon/process/hung_stop.h"
 #include "server/daemon/process/worker_process.h"
 #include "server/metastore/hive3_merge.h"
@@ -95,27 +96,37 @@ absl::Status CheckMetastoreOptions(const Settings& settings,
 
 // Also gives `worker` the merge that goes with the queue.
 std::unique_ptr<state::WorkerQueue> MakeQueue(const MetastoreOptions& options,
-                                              const std::string& host,
                                               Clock& clock,
                                               fs::FileSystem& fs,
+                                              state::Pools& pools,
                                               duties::Worker::Options& worker) {
+  const std::string host = HostName();
   if (options.database.url.empty()) {
     worker.merge = metastore::Merge;
-    return std::make_unique<metastore::MetastoreQueue>(options.connection, host, clock, fs);
+    return std::make_unique<metastore::MetastoreQueue>(options.connection, host, clock, fs, pools);
   }
   auto queue = std::make_unique<metastore::Hive3Queue>(
-      options.connection, options.database, host, clock, fs);
+      options.connection, options.database, host, clock, fs, pools);
   worker.merge = std::bind_front(metastore::MergeForHive3,
                                  std::bind_front(&metastore::Hive3Queue::Confirm, queue.get()));
   return queue;
 }
 
+void ReloadPools(const CommandLine& line, state::Pools& pools) {
+  const Config config = LoadConfig(line, ProcessEnvironment(), /*is_reload=*/true);
+  if (!config.problems.empty())
+    return Log(LogLevel::kError, "config.reload_failed", {{"error", config.problems.front()}});
+  pools.Configure(config.settings.compactor.hours, config.settings.compactor.budget);
+  Log(LogLevel::kInfo, "config.reloaded");
+}
+
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
-                             const MetastoreOptions& options,
-                             const std::string& name,
+                             const CommandLine& line,
                              const DaemonHooks& hooks) {
+  const MetastoreOptions& options = *line.metastore;
+  const std::string& name = line.worker_name;
   const hive::ConnectionOptions& connection = options.connection;
   if (const absl::Status checked = CheckMetastoreOptions(settings, options, name); !checked.ok()) {
     std::fputs(fmt::format("skepd: {}\n", MessageOf(checked)).c_str(), stderr);
@@ -138,17 +149,19 @@ ExitCode RunMetastoreProcess(const Settings& settings,
        {"pool", worker.pool},
        {"workers", count}});
 
+  state::Pools pools;
+  pools.Configure(settings.compactor.hours, settings.compactor.budget);
   std::deque<ThreadExecutor> executors;
   std::vector<std::unique_ptr<state::WorkerQueue>> queues;
   std::deque<duties::Worker> workers;
   for (int i = 1; i <= count; ++i) {
     worker.name = fmt::format("{}-{}", prefix, i);
     Executor& executor = executors.emplace_back(fmt::format("skep-worker-{}", i), 1, clock);
-    queues.push_back(MakeQueue(options, host, clock, fs, worker));
+    queues.push_back(MakeQueue(options, clock, fs, pools, worker));
     workers.emplace_back(worker, *queues.back(), executor, clock, fs).Start();
   }
   metastore::MetastoreInitiator initiator(
-      {.name = prefix, .pool = worker.pool, .rules = InitiatorRulesOf(settings)},
+      {.name = prefix, .pool = worker.pool, .rules = InitiatorRulesOf(settings), .pools = pools},
       connection,
       clock,
       fs);
@@ -158,7 +171,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
     services.emplace_back("initiator", settings.initiator.interval, clock, initiator);
   }
   if (options.cleaner) services.emplace_back("cleaner", settings.cleaner.interval, clock, cleaner);
-  ServeUntilStopped(connection.uris);
+  ServeUntilStopped(connection.uris, [&] { ReloadPools(line, pools); });
 
   absl::BlockingCounter running(count + static_cast<int>(services.size()));
   const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);

@@ -28,13 +28,14 @@ std::string HostName() {
   return name;
 }
 
-void ServeUntilStopped(const std::string& server) {
+void ServeUntilStopped(const std::string& server, const std::function<void()>& reload) {
   Notifier notifier;
   notifier.Ready("compacting for " + server);
   while (true) {
     const Signal signal = Signals::Wait(std::chrono::hours(1));
     if (signal == Signal::kStop) return notifier.Stopping();
     if (signal == Signal::kReopenLog) ReopenLogFile();
+    if (signal == Signal::kReload && reload) reload();
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "server/daemon/config/settings.h"
@@ -19,7 +20,7 @@ duties::Worker::Options RemoteWorkerOptionsOf(const Settings& settings, const Da
 duties::InitiatorRules InitiatorRulesOf(const Settings& settings);
 
 // Reports readiness, and waits for SIGTERM or SIGINT. Reopens the log on request meanwhile.
-void ServeUntilStopped(const std::string& server);
+void ServeUntilStopped(const std::string& server, const std::function<void()>& reload = {});
 
 // `skepd worker`: compacts for the server at `endpoint` until SIGTERM or SIGINT, then returns its
 // running compactions to the queue. Keeps retrying while the server is unreachable. Fails only

@@ -48,6 +48,7 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   claimed.txns = {write_ids.seq, std::move(txns), claimed.row.txn};
   claimed.naming = response.hive3_names() ? OutputNaming::kHive3 : OutputNaming::kHive4;
   if (response.trino_readers()) claimed.naming = OutputNaming::kTrino;
+  claimed.budget = response.budget();
   if (response.has_files()) {
     SKEP_ASSIGN_OR_RETURN(claimed.files, wire::FromProto(response.files()));
   }
@@ -82,6 +83,16 @@ void RemoteQueue::Heartbeat(const state::HeartbeatCompaction& command, Done done
   request.set_queue(command.queue);
   v1::HeartbeatCompactionResponse response;
   done(CallServer(*connection_, "WorkerService/HeartbeatCompaction", request, &response));
+}
+
+void RemoteQueue::Spend(CompactionId id, int64_t bytes, Pause done) {
+  v1::HeartbeatCompactionRequest request;
+  request.set_compaction_id(id.value());
+  request.set_spent(bytes);
+  v1::HeartbeatCompactionResponse response;
+  const absl::Status status =
+      CallServer(*connection_, "WorkerService/HeartbeatCompaction", request, &response);
+  done(status.ok() ? wire::FromProto(response.pause(), "pause") : status);
 }
 
 void RemoteQueue::Publish(const state::PublishCompaction& command, Done done) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "proto/wire/base_wire.h"
 #include "proto/wire/compaction_wire.h"
 #include "proto/wire/enums_wire.h"
 #include "proto/wire/file_wire.h"
@@ -32,6 +33,13 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   response.set_hive3_names(claimed->naming != OutputNaming::kHive4);
   response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
   if (claimed->files) wire::ToProto(*claimed->files, response.mutable_files());
+  response.set_budget(claimed->budget);
+  return response;
+}
+
+v1::HeartbeatCompactionResponse PauseResponse(std::chrono::milliseconds pause) {
+  v1::HeartbeatCompactionResponse response;
+  wire::ToProto(pause, response.mutable_pause());
   return response;
 }
 
@@ -56,6 +64,13 @@ class WorkerHandlers {
 
   absl::Status operator()(const v1::HeartbeatCompactionRequest& request, Context& context, auto*) {
     SKEP_ASSIGN_OR_RETURN(const CompactionBytes bytes, CheckedBytes(request.bytes()));
+    if (request.spent() < 0) return wire::BadField("spent", "must not be negative");
+    if (request.spent() > 0) {
+      queue_.Spend(CompactionId(request.compaction_id()),
+                   request.spent(),
+                   context.DeferResult(port_, PauseResponse));
+      return absl::OkStatus();
+    }
     v1::HeartbeatCompactionResponse response;
     response.set_locked(request.lock());
     queue_.Heartbeat({CompactionId(request.compaction_id()),

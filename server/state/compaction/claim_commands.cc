@@ -44,6 +44,27 @@ bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
   return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));
 }
 
+const CompactionRow* FirstClaimable(State::Impl& s,
+                                    const std::set<CompactionId>& ids,
+                                    const std::string& pool,
+                                    Now now) {
+  // Bounds the cost of WakesCompactors. Workers find the others when they next poll.
+  constexpr size_t kMaxBlockedClaims = 16;
+  for (CompactionId id : ids) {
+    const CompactionRow& row = *s.queue.Find(id);
+    if (!PoolMayClaim(pool, row, s.options, now.wall)) continue;
+    if (CanWait(row) && s.options.pools->NextStart(row.pool, now.wall) > now.wall) continue;
+    if (IsClaimable(s, row)) return &row;
+    // Blocked: another entry's turn (W-42: no failure is counted).
+    if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
+  }
+  return nullptr;
+}
+
+int64_t BudgetOf(const State::Impl& s, const CompactionRow& row) {
+  return CanWait(row) ? s.options.pools->BudgetOf(row.pool) : 0;
+}
+
 void NoteActiveWorker(State::Impl& s, const std::string& worker, const std::string& pool, Now now) {
   std::erase_if(s.active_workers, [&](const auto& one) { return one.second.until <= now.mono; });
   s.active_workers[worker] = {pool, now.wall, now.mono + std::chrono::minutes(1)};
@@ -101,8 +122,6 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
                                                                     Now now,
                                                                     Unit& unit) {
   Impl& s = *impl_;
-  // Bounds the cost of WakesCompactors. Workers find the others when they next poll.
-  constexpr size_t kMaxBlockedClaims = 16;
   const std::string& worker = command.worker;
   const std::string pool = CanonicalPool(command.pool);
   NoteActiveWorker(s, worker, pool, now);
@@ -111,39 +130,36 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
     return row == nullptr || row->state != CompactionState::kInitiated ||
            PoolMayClaim(pool, *row, s.options, now.wall) || IsClaimable(s, *row);
   });
-  for (CompactionId id : s.queue.InState(CompactionState::kInitiated)) {
-    if (!PoolMayClaim(pool, *s.queue.Find(id), s.options, now.wall)) continue;
-    // Blocked: another entry's turn (W-42: no failure is counted).
-    if (!IsClaimable(s, *s.queue.Find(id))) {
-      if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
-      continue;
-    }
-    CompactionRow row = *s.queue.Find(id);
-    const TableRow* table = s.registry.Find(row.table);
-    const LockTarget target = WorkerLock(*table, row);
-    TxnFacts txn;
-    txn.type = TxnType::kCompaction;
-    txn.client = s.clients.Get(
-        {"skep",
-         worker,
-         fmt::format("compaction {} of {}", id.value(), ObjectName(row.name, row.partition))});
-    txn.timeout_ms = s.options.claim_lease.count();
-    OpenTxn& open = s.OpenOne(std::move(txn), Pins::Reach::kNamed, now, unit);
-    open.compaction = id;
-    AcquireLocks locks;
-    locks.txn = open.row.id;
-    locks.components.push_back({target.resource, target.kind, std::nullopt, false});
-    SKEP_ASSIGN_OR_RETURN(LockRows::Request request, s.MakeLockRequest(locks, &open, now));
-    s.Enqueue(std::move(request), IfBlocked::kWait, now, unit);
-    row.state = CompactionState::kWorking;
-    row.worker = worker;
-    row.claim += 1;
-    row.txn = open.row.id;
-    row.start_time = now.wall;
-    s.queue.Save(row, unit);
-    return ClaimedCompaction{row, *table, {}, {}};
-  }
-  return std::nullopt;
+  const Pools& pools = *s.options.pools;
+  const CompactionRow* next =
+      pools.IsLimited(pool) ? FirstClaimable(s, s.queue.urgent(), pool, now) : nullptr;
+  if (next == nullptr && pools.NextStart(pool, now.wall) == now.wall)
+    next = FirstClaimable(s, s.queue.InState(CompactionState::kInitiated), pool, now);
+  if (next == nullptr) return std::nullopt;
+  CompactionRow row = *next;
+  const TableRow* table = s.registry.Find(row.table);
+  const LockTarget target = WorkerLock(*table, row);
+  TxnFacts txn;
+  txn.type = TxnType::kCompaction;
+  txn.client = s.clients.Get(
+      {"skep",
+       worker,
+       fmt::format("compaction {} of {}", row.id.value(), ObjectName(row.name, row.partition))});
+  txn.timeout_ms = s.options.claim_lease.count();
+  OpenTxn& open = s.OpenOne(std::move(txn), Pins::Reach::kNamed, now, unit);
+  open.compaction = row.id;
+  AcquireLocks locks;
+  locks.txn = open.row.id;
+  locks.components.push_back({target.resource, target.kind, std::nullopt, false});
+  SKEP_ASSIGN_OR_RETURN(LockRows::Request request, s.MakeLockRequest(locks, &open, now));
+  s.Enqueue(std::move(request), IfBlocked::kWait, now, unit);
+  row.state = CompactionState::kWorking;
+  row.worker = worker;
+  row.claim += 1;
+  row.txn = open.row.id;
+  row.start_time = now.wall;
+  s.queue.Save(row, unit);
+  return ClaimedCompaction{.row = row, .table = *table, .budget = BudgetOf(s, row)};
 }
 
 absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
@@ -180,6 +196,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
+  view.budget = BudgetOf(s, row);
   SKEP_ASSIGN_OR_RETURN(view.files, s.parts.files.RecordOf(table.id, row.partition));
   const WriteId high(view.write_ids.ids.high);
   if (row.type == CompactionType::kMinor &&
@@ -246,6 +263,20 @@ absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now,
     s.queue.Save(row, unit);
   }
   return command.lock ? LockForInstall(s, row, command.queue, now, unit) : absl::OkStatus();
+}
+
+std::chrono::milliseconds Compactions::Spend(CompactionId id, int64_t bytes, Now now) {
+  const Impl& s = *impl_;
+  const CompactionRow* row = s.queue.Find(id);
+  if (row == nullptr || row->state != CompactionState::kWorking || !CanWait(*row)) return {};
+  // An idle worker would have taken it by now, so it is waiting for this one.
+  const auto is_held_up = [&](CompactionId other) {
+    const CompactionRow& urgent = *s.queue.Find(other);
+    return urgent.pool == row->pool && now.wall - urgent.enqueue_time > std::chrono::seconds(2) &&
+           IsClaimable(s, urgent);
+  };
+  if (std::ranges::any_of(s.queue.urgent(), is_held_up)) return {};
+  return s.options.pools->Spend(row->pool, bytes, now.mono);
 }
 
 absl::Status Compactions::Publish(const PublishCompaction& command, Now now, Unit& unit) {

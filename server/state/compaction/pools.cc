@@ -1,7 +1,6 @@
 #include "server/state/compaction/pools.h"
 
 #include <algorithm>
-#include <regex>
 #include <utility>
 
 #include "server/state/compaction/compaction_rules.h"
@@ -20,6 +19,15 @@ std::pair<std::string, std::string> SplitPool(std::string_view entry) {
           std::string(TrimBlanks(entry.substr(at + 1)))};
 }
 
+// -1 unless it is from "00:00" to "24:00".
+int64_t MinuteOfDay(const std::string& text) {
+  absl::Time time;
+  if (text == "24:00") return kMinutesPerDay;
+  return absl::ParseTime("%H:%M", text, &time, nullptr) && text.find(':') != std::string::npos
+             ? absl::ToUnixSeconds(time) / 60
+             : -1;
+}
+
 template <class T>
 T OfPool(const std::map<std::string, T>& values, std::string_view pool) {
   auto found = values.find(CanonicalPool(pool));
@@ -35,21 +43,22 @@ bool Pools::Configure(const std::vector<std::string>& hours,
   std::map<std::string, int64_t> new_budgets;
   for (const std::string& entry : hours) {
     const auto [pool, text] = SplitPool(entry);
-    const std::regex form(R"((\d\d?):([0-5]\d)-(\d\d?):([0-5]\d) +([A-Z][-+/\w]*))");
-    std::smatch parts;
-    Hours one;
-    if (!std::regex_match(text, parts, form) || !absl::LoadTimeZone(parts.str(5), &one.zone))
-      return false;
-    one.from = std::stoi(parts[1]) * 60 + std::stoi(parts[2]);
-    const int64_t to = std::stoi(parts[3]) * 60 + std::stoi(parts[4]);
-    if (one.from >= kMinutesPerDay || to > kMinutesPerDay || to == one.from) return false;
+    const size_t dash = text.find('-');
+    const size_t blank = text.find(' ');
+    if (dash >= blank || blank == std::string::npos) return false;
+    const std::string zone(TrimBlanks(text.substr(blank)));
+    Hours one{.from = MinuteOfDay(text.substr(0, dash))};
+    const int64_t to = MinuteOfDay(text.substr(dash + 1, blank - dash - 1));
+    if (one.from < 0 || one.from == kMinutesPerDay || to < 0 || to == one.from) return false;
+    // Abseil also takes a path, and "localtime", which would differ from host to host.
+    if (zone[0] < 'A' || zone[0] > 'Z' || !absl::LoadTimeZone(zone, &one.zone)) return false;
     one.length = to - one.from + (to < one.from ? kMinutesPerDay : 0);
     new_hours[pool].push_back(one);
   }
   for (const std::string& entry : budgets) {
     const auto [pool, text] = SplitPool(entry);
     const int64_t bytes = ParseSize(text).value_or(-1);
-    if (bytes < 1024 || !new_budgets.emplace(pool, bytes).second) return false;
+    if ((bytes != 0 && bytes < 1024) || !new_budgets.emplace(pool, bytes).second) return false;
   }
   const absl::MutexLock lock(&mutex_);
   hours_ = std::move(new_hours);

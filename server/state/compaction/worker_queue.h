@@ -24,6 +24,7 @@ class WorkerQueue {
   using GroupResult = absl::StatusOr<std::vector<ClaimedCompaction>>;  // empty: no work
   using ClaimedGroup = absl::AnyInvocable<void(GroupResult)>;
   using Done = absl::AnyInvocable<void(absl::Status)>;
+  using Pause = absl::AnyInvocable<void(absl::StatusOr<std::chrono::milliseconds>)>;
 
   virtual ~WorkerQueue() = default;
 
@@ -39,6 +40,8 @@ class WorkerQueue {
     });
   }
   virtual void Heartbeat(const HeartbeatCompaction& command, Done done) = 0;
+  // For a claim with a budget: charges it, and answers how long to pause.
+  virtual void Spend(CompactionId id, int64_t bytes, Pause done) = 0;
   virtual void Publish(const PublishCompaction& command, Done done) = 0;
   virtual void Fail(const FinishCompaction& command, Done done) = 0;
 };

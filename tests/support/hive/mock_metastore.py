@@ -282,7 +282,7 @@ class MockMetastore:
         self.requests[number] = request
         self.entries[number] = hive.ShowCompactResponseElement(
             *key, type=request.type, state="initiated", id=number, enqueueTime=now_ms(),
-            poolName=request.poolName or "default")
+            poolName=request.poolName or "default", initiatorId=request.initiatorId)
         return hive.CompactionResponse(number, "initiated", True)
 
     def submit_for_cleanup(self, request: Any, highest: int, txn: int) -> bool:

@@ -1,5 +1,6 @@
 """skepd worker --metastore-db, beside Hive 3's own initiator and cleaner."""
 
+import getpass
 import os
 import shutil
 import time
@@ -8,6 +9,7 @@ from pathlib import Path
 
 from hive_types import ttypes as hive
 
+from tests.support.daemon.pool_limits import later_hours, reload_with
 from tests.support.hive.hive3_harness import DATABASE, PASSWORD, Hive3Test, sql
 from tests.support.hive.metastore_harness import MINOR, ROWS, ROWS_OF_INSERTS, ROWS_WITHOUT_SECOND, names_in
 from tests.support.hive.metastore_servers import Proxy, Serialized, disconnect, make_certificate
@@ -247,3 +249,17 @@ class Failures(Hive3Test):
         self.url = url
         self.start_worker("--metastore-db-ca", authority)
         self.assert_compacted()
+
+
+class Hours(Hive3Test):
+    def test_only_a_manual_request_runs_until_a_reload_opens_them(self) -> None:
+        directory = self.filled()
+        self.filled("urgent")
+        self.request(runas=getpass.getuser())  # as Hive's initiator does
+        config = self.file(f'compactor.hours = ["{later_hours()[0]}"]', ".toml")
+        worker = self.start_worker("--config", config, uri=self.direct_uri)
+        self.compact_and_clean(name="urgent")
+        self.assertEqual([entry.state for entry in self.entries()], ["initiated"])
+        reload_with(worker, config, budget=["1MiB"])
+        self.wait_for_states("succeeded")
+        self.assert_dump(directory, ROWS)
