@@ -7,6 +7,7 @@
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/transformed.h"
 #include "storage/model/errors.h"
 
 namespace skep::client {
@@ -14,6 +15,8 @@ namespace {
 
 // Up to this many compactions are asked for, and about, one by one.
 constexpr size_t kFewCompactions = 16;
+// Half of the default of server.max_in_flight_per_client.
+constexpr size_t kRequestsInFlight = 32;
 
 bool DoesAsMuch(const v1::Compaction& other, const v1::EnqueueCompactionRequest& request) {
   if (!request.properties().empty()) return false;
@@ -53,7 +56,7 @@ absl::Status PendingCompaction::EnqueueAll(Session& session,
                                            Joins joins,
                                            std::vector<PendingCompaction>* queued) {
   SessionImpl& impl = session.impl();
-  const size_t window = partitions.size() > kFewCompactions ? 128 : 1;
+  const size_t window = partitions.size() > kFewCompactions ? kRequestsInFlight : 1;
   absl::Status status;
   for (size_t next = 0; next < partitions.size() && status.ok();) {
     using Reply = absl::StatusOr<v1::EnqueueCompactionResponse>;
@@ -66,8 +69,11 @@ absl::Status PendingCompaction::EnqueueAll(Session& session,
       calls.emplace_back(PendingCompaction(impl, *message, joins),
                          impl.caller().Begin(*message, impl.CallDeadline()));
     }
-    for (auto& [pending, await] : calls) {
-      Reply reply = await();
+    std::vector<Reply> replies = Transformed(calls, [](auto& call) { return call.second(); });
+    for (size_t i = 0; i < calls.size(); ++i) {
+      PendingCompaction& pending = calls[i].first;
+      Reply& reply = replies[i];
+      if (ReasonOf(reply.status()) == ErrorReason::kOverloaded) reply = impl.Call(pending.request_);
       const absl::Status taken = reply.ok() ? pending.TakeReply(*std::move(reply)) : reply.status();
       if (taken.ok()) queued->push_back(std::move(pending));
       status.Update(taken);

@@ -81,6 +81,17 @@ class GroupTest(SqlTest):
         wait_for(lambda: self.states(table) == {"SUCCEEDED": PARTITIONS - 1, "READY_FOR_CLEANING": 1}, "the cleaner")
         self.assert_rows(table, rows)
 
+    def test_requests_keep_to_the_limit_of_calls_in_flight(self):
+        self.stop_daemon()
+        with patch.object(type(self), "daemon_options", ("--server.max-in-flight-per-client", "2")):
+            self.start_daemon()
+        self.addCleanup(self.start_daemon)
+        self.addCleanup(self.stop_daemon)
+        table, rows = self.fill()
+        self.ctl("compact", table, "--type", "major", "--wait")
+        self.assertEqual(len(list(self.location(table).glob("p=*/base_*"))), PARTITIONS)
+        self.assert_rows(table, rows)
+
     def test_the_wait_reports_each_outcome(self):
         table, _ = self.fill()
         flip(min((self.location(table) / "p=11").glob("delta_*/bucket_*")))
