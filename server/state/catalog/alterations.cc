@@ -72,10 +72,11 @@ absl::Status CheckNewDefinition(const State::Impl& s,
     return TxnMayNot(
         txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
   }
-  SKEP_RETURN_IF_ERROR(
+  SKEP_ASSIGN_OR_RETURN(
+      const TableRow altered,
       WithProperties(
-          table, alteration.properties, alteration.unset_properties, PropertyWriter::kCommit)
-          .status());
+          table, alteration.properties, alteration.unset_properties, PropertyWriter::kCommit));
+  SKEP_RETURN_IF_ERROR(CheckOrderHolds(table, altered));
   if (alteration.columns.empty()) return absl::OkStatus();
   if (const auto changed = s.matching_changes.find(table.id);
       changed != s.matching_changes.end() && changed->second > txn.snapshot_seq)

@@ -103,8 +103,27 @@ bool ChangesBucketHash(const TableRow& table, const Properties& properties) {
   const auto is_murmur = [](const Properties& of) {
     return PropertyIgnoreCase(of, kBucketingVersionProperty) == "2";
   };
-  return table.schema.bucketing.bucketed() && table.next_write_id > WriteId(1) &&
+  return table.schema.bucketing.bucketed() && IsTransactional(table.kind) &&
          is_murmur(properties) != is_murmur(table.properties);
+}
+
+// Engines rely on an order only within buckets. A table that Hive has marked as sorted may be told
+// its columns.
+absl::Status CheckOrderHolds(const TableRow& table, const TableRow& changed) {
+  const Bucketing& buckets = table.schema.bucketing;
+  const bool lacks_columns =
+      IsSorted(table.properties) && PropertyIgnoreCase(table.properties, kSortedByProperty).empty();
+  if (!buckets.bucketed() || lacks_columns || ImpliesOrder(table.properties, changed.properties))
+    return absl::OkStatus();
+  return TableMayNot(
+      table.name,
+      "set the sort order of",
+      fmt::format("files that lack it would be misread; in `skepctl sql`, ALTER TABLE {} CLUSTERED "
+                  "BY ({}) SORTED BY ({}) INTO {} BUCKETS checks that there are none",
+                  table.name.ToString(),
+                  JoinText(buckets.columns, ", "),
+                  PropertyIgnoreCase(changed.properties, kSortedByProperty),
+                  buckets.count));
 }
 
 absl::StatusOr<TableRow> WithProperties(const TableRow& table,

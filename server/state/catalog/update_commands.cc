@@ -215,6 +215,7 @@ absl::StatusOr<TableInfo> Catalog::UpdateTable(const TableName& name,
                                        command.unset_properties,
                                        command.writer(),
                                        command.buckets_checked));
+  if (!command.definition) SKEP_RETURN_IF_ERROR(CheckOrderHolds(*found, table));
   const TableUpdate& update = command.update;
   if (command.definition || command.inherited || update.rewrite ||
       !update.add_constraints.empty() || !update.drop_constraints.empty())

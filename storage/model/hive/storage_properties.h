@@ -35,6 +35,13 @@ inline bool IsSorted(const Properties& properties) {
          !PropertyIgnoreCase(properties, "SORTBUCKETCOLSPREFIX").empty();
 }
 
+// Whether files that are in the order of `known` are also in that of `claimed`.
+inline bool ImpliesOrder(const Properties& known, const Properties& claimed) {
+  const std::string order = PropertyIgnoreCase(claimed, kSortedByProperty);
+  return order.empty() ||
+         (PropertyIgnoreCase(known, kSortedByProperty) + ",").starts_with(order + ",");
+}
+
 inline std::set<std::string> DroppedColumnsOf(const Properties& properties) {
   const std::string text = PropertyIgnoreCase(properties, kDroppedColumnsProperty);
   std::set<std::string> names;

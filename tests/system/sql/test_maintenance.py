@@ -1,5 +1,6 @@
 """Statements that list partitions, and that change a table's buckets, kind or server."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -100,6 +101,18 @@ class Buckets(MaintenanceTest):
         self.assertEqual(self.sql("SELECT count(*), sum(a) FROM acid"), [[13, 91]])
         self.sql("TRUNCATE TABLE acid; ALTER TABLE acid CLUSTERED BY (b) INTO 2 BUCKETS")
         self.assertEqual(self.layout("acid"), "CLUSTERED BY (b) INTO 2 BUCKETS")
+
+    def test_a_property_claims_no_order_that_the_files_lack(self):
+        for table, kind in ("acid", ""), ("plain", "EXTERNAL"):
+            with self.subTest(table):
+                order = f"ALTER TABLE {table} SET TBLPROPERTIES ('skep.sorted.by' = '{{}}')"
+                self.sql(f"CREATE {kind} TABLE {table} (a INT, b INT) CLUSTERED BY (a) INTO 1 BUCKETS STORED AS ORC")
+                advice = re.search("ALTER TABLE .* BUCKETS", self.try_sql(order.format("b,a")).stderr)[0]
+                self.sql(f"{advice}; INSERT INTO {table} VALUES (1, 9), (2, 5); {order.format('b')}")
+                for wider in order.format("b,a"), order.format("a"), order.format("a").upper():
+                    self.refused("would be misread", wider)
+                self.assertEqual(self.layout(table), "CLUSTERED BY (a) SORTED BY (b) INTO 1 BUCKETS")
+        self.sql("CREATE TABLE t (a INT); INSERT INTO t VALUES (2), (1); ALTER TABLE t SET TBLPROPERTIES ('skep.sorted.by' = 'a')")
 
     def test_buckets_that_cannot_be_written_are_refused(self):
         self.sql("CREATE TABLE t (a INT, m MAP<INT, INT>) PARTITIONED BY (p INT)")

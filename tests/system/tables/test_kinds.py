@@ -191,6 +191,13 @@ class Kinds(DaemonTest):
             self.assertNotIn("_meta", self.ctl("set", "properties", table, "bucketing_version=2"))
             self.ctl("sql", f"TRUNCATE TABLE {source}; ALTER TABLE {source} SET TBLPROPERTIES ('bucketing_version'='1')")
 
+    def test_original_files_keep_their_bucketing_version(self):
+        source = self.new_name()
+        self.ctl("sql", f"CREATE DATABASE IF NOT EXISTS d; CREATE EXTERNAL TABLE {source} (k int) CLUSTERED BY (k) INTO 4 BUCKETS STORED AS ORC; "
+                        f"INSERT INTO {source} VALUES (1), (2), (3), (4), (5), (6); "
+                        f"ALTER TABLE {source} SET TBLPROPERTIES ('EXTERNAL'='FALSE', 'transactional'='true')")
+        self.fails("copy the rows", "set", "properties", source, "bucketing_version=1")
+
     def test_a_value_that_outgrew_its_column_is_never_cut(self):
         source = self.create("s string, n struct<a:int>")
         for text in ("ab", "abcdef"):

@@ -72,9 +72,8 @@ absl::StatusOr<client::TableInfo> WithBuckets(client::TableInfo table, const Buc
 // Whether every file of `table` also has the buckets and the order of `changed`.
 bool FilesStayValid(const client::TableInfo& table, const client::TableInfo& changed) {
   const Bucketing& bucketing = changed.schema.bucketing;
-  const std::string order = SortOrderOf(changed);
   return (!bucketing.bucketed() || bucketing == table.schema.bucketing) &&
-         (order.empty() || (SortOrderOf(table) + ",").starts_with(order + ","));
+         ImpliesOrder(table.properties, changed.properties);
 }
 
 absl::Status CheckHasNoRows(Context& context, const client::TableInfo& table) {
