@@ -80,12 +80,14 @@ absl::StatusOr<std::optional<orc::AcidKey>> ReadRowId(fs::FileSystem& fs,
       const auto reader,
       orc::OpenReader(*std::move(opened),
                       {.logical_length = file.logical_length, .tail = file.tail}));
-  SKEP_ASSIGN_OR_RETURN(
-      const auto stream,
-      reader->Read({.columns = std::vector<std::string>(), .rows = orc::RowRange{row, row + 1}}));
+  SKEP_ASSIGN_OR_RETURN(const auto stream,
+                        reader->Read({.columns = std::vector<std::string>(),
+                                      .rows = orc::RowRange{row, row + 1},
+                                      .acid_runs = true,
+                                      .keys = orc::KeySource::kStatistics}));
   SKEP_ASSIGN_OR_RETURN(const auto batch, stream->Next());
-  if (batch == nullptr || batch->row_id.empty()) return std::nullopt;
-  return orc::AcidKey{batch->original_write_id[0], batch->bucket[0], batch->row_id[0]};
+  if (batch == nullptr || batch->runs.empty()) return std::nullopt;
+  return batch->runs[0].KeyAt(0);
 }
 
 absl::StatusOr<bool> HasValidEvents(fs::FileSystem& fs,
