@@ -3,7 +3,7 @@ pkg_check_modules(libedit REQUIRED IMPORTED_TARGET GLOBAL libedit)
 # CLI11 is slow to compile: only the files that define and parse commands include it.
 skep_module(client_cli PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc
   APART arguments/*_definitions.cc arguments/command_line.cc arguments/reference.cc
-  HOT output/column_text.cc output/listing.cc output/row_printer.cc output/separated.cc
+  HOT compaction/targets.cc output/column_text.cc output/listing.cc output/row_printer.cc output/separated.cc
   PUBLIC skep::client_session skep::proto_wire skep::storage_fs nlohmann_json::nlohmann_json
   PRIVATE skep::client_catalog skep::client_ingest skep::client_kafka skep::client_iceberg skep::client_sql PkgConfig::libedit pugixml::pugixml
           skep::client_metastore skep::client_table skep::storage_trash absl::strings absl::time CLI11::CLI11 fmt::fmt)

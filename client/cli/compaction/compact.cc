@@ -407,9 +407,12 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
   SKEP_ASSIGN_OR_RETURN(const auto batches,
                         (options.due ? DueBatches : AllBatches)(run, targets, type));
   if (batches.empty()) {
-    const auto none = targets.words + (options.due ? " has nothing due" : " has no partitions");
+    const std::string none = targets.words + (options.due ? " has nothing due"
+                                              : targets.conditions.empty()
+                                                  ? " has no partitions"
+                                                  : " matches no partition");
     if (!options.due && options.where.empty() && !targets.conditions.empty())
-      return MakeError(ErrorReason::kInvalidRequest, none + "; SHOW PARTITIONS lists the table's");
+      return MakeError(ErrorReason::kInvalidRequest, none + "; SHOW PARTITIONS lists them");
     run.Say(none + ": nothing to compact");
   }
   if (run.global().dry_run) {

@@ -33,8 +33,9 @@ absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatab
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(row.properties));
   const std::string off = PropertyIgnoreCase(row.properties, kNoAutoCompactionProperty);
   if (!off.empty() && AsciiLower(off) != "true" && AsciiLower(off) != "false") {
-    return wire::BadField(kNoAutoCompactionProperty,
-                          "is \"" + Printable(off) + "\" for " + name + "; it takes true or false");
+    return wire::BadField(
+        kNoAutoCompactionProperty,
+        "is \"" + Printable(off) + "\" for " + row.name + "; it takes true or false");
   }
   return row;
 }

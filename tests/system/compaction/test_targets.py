@@ -78,7 +78,7 @@ class WithoutWorkers(TargetTest):
             ("no database or transactional table matches", f"{self.db}.x*"),
             ("has no partition column k", self.db, "--where", "k = 1"),
             ("has no partition column day", f"{orders}/day=1"),
-            ("has no partitions", f"{orders}/y=1999"),
+            ("matches no partition", f"{orders}/y=1999"),
             ("soon", self.db, "--where", "y = 'soon'"),
             ("joined by AND", self.db, "--where", "y = 1 OR y = 2"),
             ("it is empty", self.db, "--where", ""),
@@ -121,7 +121,7 @@ class WithoutWorkers(TargetTest):
 
     def test_an_open_write_holds_back_what_is_due_but_not_the_cost(self):
         table = self.table("t", 1)
-        with subprocess.Popen([SKEPCTL, "sql"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=self.env, text=True) as writer:
+        with subprocess.Popen([SKEPCTL, "sql", "-q"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=self.env, text=True) as writer:
             print(f"BEGIN; INSERT INTO {table} VALUES (2);", file=writer.stdin, flush=True)
             wait_for(lambda: any(self.home.glob(f"warehouse/{self.db}.db/t/delta_0000002_*")), "the open write")
             self.sql(f"INSERT INTO {table} VALUES (3);" * 11)
@@ -162,6 +162,18 @@ class WithoutWorkers(TargetTest):
         self.assertEqual(waiting.returncode, 0)
 
 
+class LargePartitions(TargetTest):
+    daemon_options = ("--compactor.large-partition", "1B")
+
+    def test_one_that_is_being_written_is_due_as_for_the_initiator(self):
+        table = self.table("t", 0)
+        self.sql(f"INSERT OVERWRITE TABLE {table} VALUES (0)")
+        for inserts, due in (2, "UNSPECIFIED"), (7, "MINOR"):
+            self.sql(f"INSERT INTO {table} VALUES (1);" * inserts)
+            self.assertEqual([self.ranking()["needs"][0]["due"], self.ranking(table)["entries"][0]["decision"]],
+                             [f"COMPACTION_TYPE_{due}"] * 2)
+
+
 class WithWorkers(TargetTest):
     def test_waiting_for_many_ends_with_a_summary(self):
         table = self.table("t", 11, *((1, m) for m in range(25)))
@@ -179,10 +191,10 @@ class WithWorkers(TargetTest):
 
 
 class WithInitiator(TargetTest):
-    daemon_options = ("--initiator.enabled", "true", "--initiator.interval", "50ms")
+    quick_settings = ("--store.reserve", "1MiB", "--initiator.interval", "100ms", "--cleaner.interval", "50ms")
 
     def test_a_database_turns_automatic_compaction_off_and_on(self):
-        self.fails("true or false", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'yes')")
+        self.fails(f"for {self.db}; it takes true or false", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'yes')")
         self.set_off("TRUE")
         table = self.table("t", 12, (1, 1))
         self.table("u", 12)
