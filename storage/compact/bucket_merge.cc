@@ -23,6 +23,7 @@ EventMerge::Options EventOptions(EventKind kind,
                                  const Action& poll) {
   return {.kind = kind,
           .columns = options.columns,
+          .wanted = options.wanted,
           .matching = options.matching,
           .time_defaults = options.time_defaults,
           .batch_rows = std::min(options.batch_rows, kDecodedBatchBytes / row_bytes + 1),

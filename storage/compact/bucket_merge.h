@@ -42,6 +42,7 @@ struct MergeTotals {
 
 struct MergeOptions {
   std::vector<Column> columns;  // of the table, without partition columns
+  std::vector<Column> wanted = {};  // as in EventMerge::Options
   ColumnMatching matching = ColumnMatching::kUnambiguous;
   std::set<std::string> dropped_columns;
   orc::WriterOptions orc;

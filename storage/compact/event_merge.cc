@@ -155,10 +155,11 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
     return input.stored_as && orc::CanAppendStored(tail, options_.columns, *input.stored_as);
   };
   if (has_rows && !stays_encoded(*file.tail)) {
+    const auto& wanted = options_.wanted.empty() ? options_.columns : options_.wanted;
     SKEP_ASSIGN_OR_RETURN(mapping,
                           table::ColumnMapping::Make(table::ColumnsOfTail(*file.tail),
                                                      options_.columns,
-                                                     options_.columns,
+                                                     wanted,
                                                      file.path,
                                                      options_.matching));
     read_options.columns = mapping->file_names();

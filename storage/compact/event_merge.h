@@ -49,6 +49,7 @@ class EventMerge {
   struct Options {
     EventKind kind = EventKind::kInserts;
     std::vector<Column> columns;  // of the table; inserts only; none: only row ids are read
+    std::vector<Column> wanted = {};  // those of them to read; none: all
     ColumnMatching matching = ColumnMatching::kUnambiguous;
     orc::TimeDefaults time_defaults;
     int64_t batch_rows = 16384;

@@ -239,8 +239,8 @@ class Job {
 
   absl::Status Prepare() {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
-    SKEP_RETURN_IF_ERROR(
-        installer_->Begin(/*needs_scratch=*/has_deletes() || !rows_.rebalancing.order.empty()));
+    const bool sorts = !rows_.rebalancing.order.columns.empty();
+    SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes() || sorts));
     for (const std::string& name : prepared_.leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }

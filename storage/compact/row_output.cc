@@ -4,6 +4,7 @@
 #include <memory>
 #include <numeric>
 #include <optional>
+#include <random>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "storage/compact/event_output.h"
 #include "storage/compact/stripe_sources.h"
 #include "storage/table/rows/row_sorter.h"
+#include "storage/table/rows/z_order.h"
 
 namespace skep::compact {
 namespace {
@@ -176,44 +178,101 @@ absl::StatusOr<std::vector<int64_t>> CountLiveRows(fs::FileSystem& fs,
   return counts;
 }
 
-// A rebalance with an order. Every row passes through one sorter, so it runs on the calling thread.
+absl::Status DrawSample(fs::FileSystem& fs,
+                        const std::vector<Piece>& pieces,
+                        MergeOptions merge,
+                        const RowOutputOptions& options,
+                        const TaskRunner& runner,
+                        table::ZOrder& curve) {
+  const auto is_key = [&](const Column& column) {
+    return std::ranges::count(options.rebalancing.order.columns, column, &SortColumn::column) > 0;
+  };
+  std::ranges::copy_if(merge.columns, std::back_inserter(merge.wanted), is_key);
+  int64_t rows = 0;
+  for (const Piece& piece : pieces) {
+    for (const auto& [file, part] : piece.rewrites) rows += part.rows.end - part.rows.begin;
+  }
+  SKEP_RETURN_IF_ERROR(runner.Run(pieces.size(), [&](const Task& task) {
+    // At a fixed distance, the values of a periodic column might all be equal.
+    std::mt19937 random(task.index);
+    std::uniform_int_distribution<int64_t> gap(0, 2 * (rows / table::ZOrder::kSampleRows));
+    int64_t skip = gap(random);
+    const auto draw = [&](const EventRun& run,
+                          const std::vector<table::RowRun>& kept) -> absl::Status {
+      std::vector<int64_t> drawn;
+      for (const auto& [first, length] : kept) {
+        for (; skip < length; skip += 1 + gap(random)) drawn.push_back(first + skip);
+        skip -= length;
+      }
+      SKEP_ASSIGN_OR_RETURN(const format::BatchPtr sample, table::TakeRows(run.rows, drawn));
+      curve.AddSample(*sample);
+      return absl::OkStatus();
+    };
+    const Piece& piece = pieces[task.index];
+    return MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, draw).status();
+  }));
+  curve.FinishSample();
+  return absl::OkStatus();
+}
+
+// A rebalance with an order. Every row passes through one sorter: another thread decodes while it
+// is filled, and encodes while it is drained.
 absl::Status WriteSorted(fs::FileSystem& fs,
-                         const std::vector<Piece>& pieces,
+                         const Schedule& schedule,
                          const MergeOptions& merge,
                          const RowOutputOptions& options,
                          BucketFiles* files) {
   constexpr int64_t kSortMemory = 96 << 20;
+  const std::vector<Piece>& pieces = schedule.pieces;
+  const TaskRunner runner{std::min<size_t>(schedule.threads, 2), options.poll};
+  const RowOrder& order = options.rebalancing.order;
+  std::optional<table::ZOrder> curve;
+  if (order.interleaved)
+    SKEP_RETURN_IF_ERROR(
+        DrawSample(fs, pieces, merge, options, runner, curve.emplace(order.columns)));
+  Action poll = options.poll;  // that of the thread which uses the sorter
   table::RowSorter sorter(fs,
                           {.columns = merge.columns,
-                           .keys = table::RowKeys(options.rebalancing.order),
+                           .keys = curve ? table::RowKeys() : table::RowKeys(order.columns),
                            .memory = kSortMemory,
                            .directory = [&] { return options.rebalancing.scratch_dir; },
-                           .poll = options.poll});
+                           .poll = [&] { return poll(); }});
   int64_t total = 0;
-  const auto add = [&](const EventRun& run,
-                       const std::vector<table::RowRun>& kept) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(run.rows, kept));
-    total += rows->num_rows();
-    return sorter.Add(rows, std::vector<int64_t>(rows->num_rows()));
-  };
-  for (const Piece& piece : pieces) {
+  SKEP_RETURN_IF_ERROR(runner.Run(pieces.size(), [&](const Task& task) -> absl::Status {
+    const auto add = [&](const EventRun& run,
+                         const std::vector<table::RowRun>& kept) -> absl::Status {
+      SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(run.rows, kept));
+      auto groups = curve ? curve->PositionsOf(*rows) : std::vector<int64_t>(rows->num_rows());
+      return task.deliver([&sorter, &total, rows, groups = std::move(groups)] {
+        total += rows->num_rows();
+        return sorter.Add(rows, groups);
+      });
+    };
+    const Piece& piece = pieces[task.index];
     SKEP_ASSIGN_OR_RETURN(
         const MergeTotals merged,
-        MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, options.poll, add));
-    SKEP_RETURN_IF_ERROR(files->EndPiece(piece, merged));
-  }
-  const Task task{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
-  PieceEncoder encoder(merge, options, task, files);
+        MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, add));
+    return task.deliver([files, &piece, merged] { return files->EndPiece(piece, merged); });
+  }));
+  const Task own{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
+  PieceEncoder encoder(merge, options, own, files);
   const table::SourceFile source{.path = options.rebalancing.scratch_dir};
   int64_t written = 0;
-  SKEP_RETURN_IF_ERROR(sorter.Drain([&](int64_t /*group*/, const format::BatchPtr& rows) {
+  const auto encode = [&](const format::BatchPtr& rows) {
     const orc::AcidRun ids{.length = rows->num_rows()};
     return encoder.AddRenumbered(std::exchange(written, written + ids.length),
                                  total,
                                  {&source, {&ids, 1}, rows, 0, ids.length},
                                  {{0, ids.length}});
-  }));
-  return encoder.Finish([files] { return files->Close(); });
+  };
+  return runner.Run(2, [&](const Task& task) {
+    if (task.index == 1)
+      return task.deliver([&] { return encoder.Finish([files] { return files->Close(); }); });
+    poll = task.poll;
+    return sorter.DrainBatches([&](const format::BatchPtr& rows) {
+      return task.deliver([&encode, rows] { return encode(rows); });
+    });
+  });
 }
 
 }  // namespace
@@ -239,8 +298,8 @@ absl::StatusOr<MergeTotals> WriteRows(fs::FileSystem& fs,
                                       const MergeOptions& merge,
                                       const RowOutputOptions& options) {
   BucketFiles files(fs, schedule.pieces, merge, options);
-  if (!options.rebalancing.order.empty()) {
-    SKEP_RETURN_IF_ERROR(WriteSorted(fs, schedule.pieces, merge, options, &files));
+  if (!options.rebalancing.order.columns.empty()) {
+    SKEP_RETURN_IF_ERROR(WriteSorted(fs, schedule, merge, options, &files));
     return files.totals();
   }
   const TaskRunner runner{schedule.threads, options.poll};

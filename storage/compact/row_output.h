@@ -20,9 +20,9 @@ namespace skep::compact {
 // numbers run on from bucket to bucket.
 struct Rebalancing {
   int64_t write_id = 0;
-  int32_t buckets = 0;                 // 0: no rebalance, rows keep their ids
-  std::vector<SortColumn> order = {};  // empty: by bucket and row id
-  std::string scratch_dir = {};        // exists if there is an order
+  int32_t buckets = 0;           // 0: no rebalance, rows keep their ids
+  RowOrder order = {};           // without columns: by bucket and row id
+  std::string scratch_dir = {};  // exists if there is an order
 
   // The ids in `bucket` if there are `rows` in all. Bucket sizes differ by at most one.
   KeyRun RowsOf(int32_t bucket, int64_t rows) const;

@@ -50,8 +50,11 @@ std::string TakeRowOrder(Parser& parser) {
 
 void TryRowOrder(Parser& parser, client::CompactionRequest* request) {
   const std::string property(kRebalanceOrderProperty);
-  if (!request->properties.contains(property) && parser.Try("ORDER BY"))
-    request->properties[property] = TakeRowOrder(parser);
+  if (request->properties.contains(property) || !parser.Try("ORDER BY")) return;
+  const bool interleaved = parser.Try("ZORDER (");
+  const std::string columns = TakeRowOrder(parser);
+  if (interleaved) parser.Expect(")");
+  request->properties[property] = interleaved ? "zorder(" + columns + ")" : columns;
 }
 
 client::CompactionRequest TakeCompaction(Parser& parser, bool* wait) {

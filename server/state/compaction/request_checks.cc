@@ -24,19 +24,21 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
     return InvalidField("bucket_count",
                         fmt::format("is {}; use 1 to {}", buckets, kMaxRebalanceBuckets));
   }
+  const auto refuse = [&](const std::string& why) {
+    return TableMayNot(table.name,
+                       "rebalance",
+                       why +
+                           "; merge its files by a major compaction, or sort them by INSERT "
+                           "OVERWRITE ... ORDER BY");
+  };
   if (table.kind == TableKind::kInsertOnly) {
-    return TableMayNot(table.name, "rebalance", "it is insert-only; use a major compaction");
+    return refuse("it is insert-only");
   }
   if (table.schema.bucketing.bucketed()) {
-    return TableMayNot(table.name,
-                       "rebalance",
-                       "it is bucketed, so a hash decides each row's file; use a major compaction");
+    return refuse("it is bucketed, so a hash decides each row's file");
   }
   if (options.trino.outputs_are_read_early()) {
-    return TableMayNot(table.name,
-                       "rebalance",
-                       "Trino would see the new row ids before the commit; use a major compaction, "
-                       "or turn thrift.serve_trino off for the rebalance");
+    return refuse("with thrift.serve_trino, Trino would see the new row ids before the commit");
   }
   if (NamingOf(table, options) == OutputNaming::kHive3) {
     return TableMayNot(table.name,
@@ -59,7 +61,7 @@ absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properti
   for (const auto& one : overrides) {
     if (one.first == kRebalanceOrderProperty) {
       if (type != CompactionType::kRebalance)
-        return InvalidField("properties", "only a rebalance takes an order; leave it out");
+        return InvalidField("properties", "only a rebalance takes an order; choose that type");
       SKEP_RETURN_IF_ERROR(ParseRowOrder(one.second, table.schema.columns).status());
       continue;
     }

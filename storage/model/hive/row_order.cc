@@ -41,10 +41,11 @@ absl::Status BadOrder(const std::string& problem) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<SortColumn>> ParseRowOrder(std::string_view text,
-                                                      const std::vector<Column>& columns) {
+absl::StatusOr<RowOrder> ParseRowOrder(std::string_view text, const std::vector<Column>& columns) {
+  constexpr size_t kMaxInterleaved = 15;
   std::vector<SortColumn> order;
   TryOrderWords(text, "ORDER BY");
+  const bool interleaved = TryOrderWords(text, "zorder (");
   do {
     std::string_view name = TakeOrderToken(text);
     if (name.size() > 1 && name.starts_with('`')) name = name.substr(1, name.size() - 2);
@@ -61,9 +62,14 @@ absl::StatusOr<std::vector<SortColumn>> ParseRowOrder(std::string_view text,
         TryOrderWords(text, "NULLS FIRST") || (!TryOrderWords(text, "NULLS LAST") && descending);
     order.push_back({*column, descending, nulls_first});
   } while (TryOrderWords(text, ","));
+  if (interleaved && !TryOrderWords(text, ")"))
+    return BadOrder("zorder takes a list of columns, as in \"zorder(a, b)\"");
+  if (interleaved && order.size() > kMaxInterleaved)
+    return BadOrder("zorder takes at most 15 columns; name those that queries filter by most");
   const std::string_view rest = TakeOrderToken(text);
-  if (rest.empty()) return order;
-  return BadOrder("unexpected \"" + Printable(rest) + "\"; list columns, as in \"a, b DESC\"");
+  if (rest.empty()) return RowOrder{order, interleaved && order.size() > 1};
+  return BadOrder("unexpected \"" + Printable(rest) +
+                  "\"; list columns, as in \"a, b DESC\" or \"zorder(a, b)\"");
 }
 
 }  // namespace skep

@@ -18,10 +18,15 @@ struct SortColumn {
   bool nulls_first = true;
 };
 
-// Parses "[ORDER BY] name [ASC | DESC] [NULLS FIRST | NULLS LAST], ...". Names may be in
-// backquotes. As in Hive 4, nulls count as the highest values unless the text says otherwise.
+struct RowOrder {
+  std::vector<SortColumn> columns;
+  bool interleaved = false;  // a Z-order
+};
+
+// Parses "[ORDER BY] name [ASC | DESC] [NULLS FIRST | NULLS LAST], ...", where the list may stand
+// in "zorder(...)". Names may be in backquotes. As in Hive 4, nulls count as the highest values
+// unless the text says otherwise.
 // Errors: kInvalidRequest, also for a name that is not that of a primitive one of `columns`.
-absl::StatusOr<std::vector<SortColumn>> ParseRowOrder(std::string_view text,
-                                                      const std::vector<Column>& columns);
+absl::StatusOr<RowOrder> ParseRowOrder(std::string_view text, const std::vector<Column>& columns);
 
 }  // namespace skep

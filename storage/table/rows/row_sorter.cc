@@ -1,6 +1,7 @@
 #include "storage/table/rows/row_sorter.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <arrow/api.h>
@@ -69,6 +70,32 @@ std::vector<int64_t> SortedOrder(const std::vector<SortKey>& keys) {
   return order;
 }
 
+// SortedOrder without keys: a radix sort, which passes over the digits that all groups share.
+std::vector<int64_t> OrderOfGroups(std::span<const int64_t> groups) {
+  constexpr int kDigitBits = 11;
+  constexpr uint64_t kDigitMask = (1 << kDigitBits) - 1;
+  uint64_t differences = 0;
+  for (const int64_t group : groups) differences |= group ^ groups.front();
+  std::vector<int64_t> order(groups.size()), next(groups.size());
+  std::iota(order.begin(), order.end(), 0);
+  for (int shift = 0; shift < 64; shift += kDigitBits) {
+    if ((differences >> shift & kDigitMask) == 0) continue;
+    const auto digit = [&](int64_t group) {
+      return static_cast<uint64_t>(group ^ INT64_MIN) >> shift & kDigitMask;
+    };
+    std::vector<size_t> places(kDigitMask + 1);
+    for (const int64_t group : groups) ++places[digit(group)];
+    std::exclusive_scan(places.begin(), places.end(), places.begin(), size_t{0});
+    for (const int64_t row : order) next[places[digit(groups[row])]++] = row;
+    order.swap(next);
+  }
+  return order;
+}
+
+absl::StatusOr<format::BatchPtr> WithoutGroups(const arrow::RecordBatch& rows) {
+  return format::FromArrow(rows.RemoveColumn(rows.num_columns() - 1));
+}
+
 // The unread rows of a run.
 struct RunReader {
   BatchFileReader file;
@@ -119,7 +146,10 @@ absl::Status RowSorter::SortBatches(std::vector<format::BatchPtr> batches,
   SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows,
                         format::FromArrow(arrow::ConcatenateRecordBatches(batches)));
   batches.clear();
-  const std::vector<int64_t> order = SortedOrder(SortKeysOf(*rows, options_.keys));
+  const std::vector<int64_t> order =
+      options_.keys.names().empty()
+          ? OrderOfGroups({GroupsOf(*rows), static_cast<size_t>(rows->num_rows())})
+          : SortedOrder(SortKeysOf(*rows, options_.keys));
   const int64_t step =
       std::clamp<int64_t>(kRunBatchBytes * rows->num_rows() / arrow::util::TotalBufferSize(*rows),
                           1,
@@ -199,9 +229,8 @@ absl::Status RowSorter::ReduceRuns() {
 }
 
 absl::Status RowSorter::Drain(const Sink& sink) {
-  const BatchSink by_group = [&](const format::BatchPtr& grouped) -> absl::Status {
-    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows,
-                          format::FromArrow(grouped->RemoveColumn(grouped->num_columns() - 1)));
+  return DrainWithGroups([&](const format::BatchPtr& grouped) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, WithoutGroups(*grouped));
     const int64_t* const groups = GroupsOf(*grouped);
     const int64_t* const end = groups + rows->num_rows();
     for (const int64_t* first = groups; first != end;) {
@@ -210,14 +239,24 @@ absl::Status RowSorter::Drain(const Sink& sink) {
       first = last;
     }
     return absl::OkStatus();
-  };
+  });
+}
+
+absl::Status RowSorter::DrainBatches(const BatchSink& sink) {
+  return DrainWithGroups([&](const format::BatchPtr& grouped) -> absl::Status {
+    SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, WithoutGroups(*grouped));
+    return sink(rows);
+  });
+}
+
+absl::Status RowSorter::DrainWithGroups(const BatchSink& sink) {
   if (runs_.empty()) {
     pending_bytes_ = 0;
-    return SortBatches(std::exchange(pending_, {}), by_group);
+    return SortBatches(std::exchange(pending_, {}), sink);
   }
   SKEP_RETURN_IF_ERROR(Spill());
   SKEP_RETURN_IF_ERROR(ReduceRuns());
-  SKEP_RETURN_IF_ERROR(MergeSpilledRuns(runs_, by_group));
+  SKEP_RETURN_IF_ERROR(MergeSpilledRuns(runs_, sink));
   for (; !runs_.empty(); runs_.pop_back()) SKEP_RETURN_IF_ERROR(fs_.RemoveFile(runs_.back()));
   return absl::OkStatus();
 }

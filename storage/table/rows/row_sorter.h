@@ -42,9 +42,12 @@ class RowSorter {
   absl::Status Add(const format::BatchPtr& rows, const std::vector<int64_t>& groups);
   // Passes all rows to `sink` in order, and leaves the sorter empty.
   absl::Status Drain(const Sink& sink);
+  // The same, in batches that may span groups.
+  absl::Status DrainBatches(const BatchSink& sink);
 
  private:
   // The batches of these have the group as a last column.
+  absl::Status DrainWithGroups(const BatchSink& sink);
   absl::Status SortBatches(std::vector<format::BatchPtr> batches, const BatchSink& sink) const;
   absl::Status MergeSpilledRuns(std::span<const std::string> paths, const BatchSink& sink) const;
   // Writes what `produce` passes on to a new temporary file at the end of `runs_`.
