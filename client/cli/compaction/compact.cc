@@ -192,7 +192,7 @@ class Compaction {
       const Timestamp now = run_.io().clock.Now();
       if (now - counted >= (run_.io().err_is_terminal ? 1 : 15) * kCountInterval) {
         SKEP_RETURN_IF_ERROR(PendingCompaction::RefreshAll(queue_, /*cleaning=*/false));
-        counted = now;
+        counted = run_.io().clock.Now();  // with many tables, that takes longer than the interval
         continue;  // one may have to be queued again
       }
       ShowProgress(now - start);
@@ -395,8 +395,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
   const std::string type = AsciiLower(options.type);
   if (type.empty() && !options.due)
     return UsageError("give --type major, minor or rebalance, or --due", {{"field", "type"}});
-  if (options.buckets > 0 &&
-      (type != "rebalance" || options.buckets > acid::kMaxBuckets)) {
+  if (options.buckets > 0 && (type != "rebalance" || options.buckets > acid::kMaxBuckets)) {
     return UsageError(
         "--buckets needs --type rebalance and is at most " + std::to_string(acid::kMaxBuckets),
         {{"field", "buckets"}});

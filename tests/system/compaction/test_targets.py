@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+from tests.support.daemon.replica_case import ReplicaCase
 from tests.support.harness import SKEPCTL, DaemonTest, run, wait_for
 
 
@@ -206,6 +207,16 @@ class WithInitiator(TargetTest):
         self.assertIn("the database has NO_AUTO_COMPACTION=true", self.ctl("explain", "compaction", table))
         self.set_off("false")
         wait_for(lambda: self.states() == ["SUCCEEDED"] * 2, "the compactions")
+
+
+class Replicas(ReplicaCase):
+    def test_a_replica_is_ranked_but_not_compacted(self):
+        self.sql("CREATE TABLE many (k int);" + "INSERT INTO many VALUES (1);" * 11)
+        self.replicate()
+        self.assertRegex(self.target.ctl("explain", "compaction", self.database), r"\.many .* major .* it is a replica")
+        for choice in "--due", "--type=major":
+            self.assertEqual(self.target.ctl("compact", self.database, choice), "")
+        self.target.fails("replica", "compact", f"{self.database}.many", "--type=major")
 
 
 class WithRoles(TargetTest):
