@@ -308,9 +308,11 @@ monitor::DaemonFacts Daemon::MonitorFacts() const {
 ExitCode Daemon::StartMonitor(absl::Status* status) {
   const std::string& listen = settings_.monitor.listen;
   if (listen.empty()) return kExitOk;
-  const monitor::AdminServer::Options options{
-      settings_.monitor.interval, [this] { return MonitorFacts(); }, *trash_};
-  monitor_ = std::make_unique<monitor::AdminServer>(options, http_, *port_, fs_, clock_);
+  const monitor::AdminServer::Options options{settings_.monitor.interval,
+                                              [this] { return MonitorFacts(); },
+                                              *trash_,
+                                              [this] { return desk_->rules(); }};
+  monitor_ = std::make_unique<monitor::AdminServer>(options, http_, *port_, clock_);
   *status = http_.Start(listen);
   return status->ok() ? kExitOk : kExitUnavailable;
 }

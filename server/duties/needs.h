@@ -13,7 +13,7 @@ namespace skep::duties {
 // As CompactionNeed in the protocol describes it.
 struct Need {
   int64_t cost = 0;
-  compact::ObjectFacts facts;  // as readers see the partition
+  compact::ObjectFacts facts;   // as readers see the partition
   int64_t delta_threshold = 0;  // more deltas than this make it due
   std::optional<CompactionType> due;
   int64_t rewrite_bytes = 0;

@@ -1,6 +1,7 @@
 #include "server/monitor/health.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <absl/strings/str_join.h>
@@ -25,7 +26,6 @@ using Findings = std::vector<Finding>;
 // The checks whose findings lead to those of others.
 constexpr std::string_view kForeignStore = "foreign_store";
 constexpr std::string_view kUnrecognizedRoot = "unrecognized_root";
-constexpr std::string_view kDamagedFiles = "damaged_files";
 
 std::string RepairOf(const absl::Status& why,
                      const TableName& table,
@@ -250,13 +250,8 @@ void FindLongTransaction(const Overview& o, Findings& found) {
 }
 
 void FindLongLockWait(const Overview& o, Findings& found) {
-  for (const auto& [lock, chain] : o.waits) {
-    if (o.now - lock.request_time <= minutes(10)) continue;
-    found.push_back(
-        {fmt::format(
-             "lock {} has waited for {}", lock.lock.value(), FormatSpan(o.now - lock.request_time)),
-         "",
-         "skepctl explain lock " + lock.lock.ToString()});
+  for (const Overview::Wait& wait : o.waits) {
+    if (o.now - wait.lock.request_time > minutes(10)) found.push_back(AboutLockWait(wait, o.now));
   }
 }
 
@@ -341,7 +336,7 @@ void FindBlockedErasure(const Overview& o, Findings& found) {
 void FindFailedReload(const Overview& o, Findings& found) {
   if (!o.daemon.reload_failed) return;
   found.push_back({"the last reload was rejected, so older settings and tokens still apply",
-                   "correct the errors and reload skepd"});
+                   "correct the errors, which the command prints"});
 }
 
 void FindExpiringCertificate(const Overview& o, Findings& found) {
@@ -439,7 +434,7 @@ constexpr HealthCheck kHealthChecks[] = {
     {"leftover_files", "cleaner", FindLeftoverFiles},
     {"held_retention", "retention", FindHeldRetention},
     {"blocked_erasure", "erasure", FindBlockedErasure},
-    {"failed_reload", "configuration", FindFailedReload, kCheckConfig},
+    {"failed_reload", "configuration", FindFailedReload, "skepctl reload"},
     {"expiring_certificate", "certificate", FindExpiringCertificate, kCheckConfig},
     {"unsafe_database", "postgresql", FindUnsafeDatabase, "psql -c 'SHOW fsync'"},
     {"bloated_database", "postgresql", FindBloatedDatabase, "psql -c 'VACUUM FULL skep_head'"},
@@ -449,6 +444,32 @@ constexpr HealthCheck kHealthChecks[] = {
 };
 
 }  // namespace
+
+Finding AboutLockWait(const Overview::Wait& wait, Timestamp now) {
+  const LockRow& lock = wait.lock;
+  Finding one{fmt::format("{} has waited {} for {} on {}",
+                          LockOwner(lock),
+                          FormatSpan(now - lock.request_time),
+                          LockKindName(lock.kind),
+                          lock.resource.ToString()),
+              "",
+              "skepctl explain lock " + lock.lock.ToString()};
+  if (!lock.resource.table.empty()) one.table = lock.resource.database + "." + lock.resource.table;
+  if (wait.holders.empty()) return one;
+  std::set<int64_t> txns;
+  std::set<std::string> commands;
+  for (const state::Blocker& holder : wait.holders) {
+    if (holder.txn.is_none()) commands.insert("skepctl release lock " + holder.lock.ToString());
+    if (!holder.txn.is_none()) txns.insert(holder.txn.value());
+  }
+  const size_t others = txns.size() + commands.size() - 1;
+  if (!txns.empty()) commands.insert("skepctl abort transactions " + absl::StrJoin(txns, " "));
+  one.problem += ", behind " + LockOwner(wait.holders.front());
+  if (others > 0) one.problem += fmt::format(" and {} more", others);
+  one.advice = "wait, or end the holder by force, which loses what it has not committed";
+  one.command = absl::StrJoin(commands, " && ");
+  return one;
+}
 
 std::vector<std::string_view> HealthCheckNames() {
   std::vector<std::string_view> names;

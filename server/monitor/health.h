@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/monitor/overview.h"
+#include "storage/model/quote.h"
 
 namespace skep::monitor {
 
@@ -18,6 +19,8 @@ constexpr std::string_view SeverityName(Severity severity) {
   if (severity == Severity::kNote) return "note";
   return severity == Severity::kCritical ? "critical" : "warning";
 }
+
+inline constexpr std::string_view kDamagedFiles = "damaged_files";  // the name of a check
 
 struct Finding {
   std::string problem;
@@ -36,6 +39,16 @@ struct Finding {
     return advice.empty() ? command : advice + "; run `" + command + "`";
   }
 };
+
+// "transaction 7 (ann@host1)", or "lock 9 (ann@host1)" outside a transaction.
+std::string LockOwner(const auto& lock) {
+  return (lock.txn.is_none() ? "lock " + lock.lock.ToString()
+                             : "transaction " + lock.txn.ToString()) +
+         " (" + OwnerText(lock.user, lock.host) + ")";
+}
+
+// Who blocks the request, and the command that ends that.
+Finding AboutLockWait(const Overview::Wait& wait, Timestamp now);
 
 std::vector<std::string_view> HealthCheckNames();
 

@@ -217,8 +217,10 @@ void AddInventory(const Inventory& inventory, Families& out) {
     out.Add(trash_bytes, {{"table", table.name.ToString()}, {"part", "trash"}});
   }
   out.Family("skep_partition_deltas", "Delta directories of the partitions with most of them.");
-  for (const auto& [table, partition, deltas] : inventory.partitions)
-    out.Add(deltas, {{"table", table.ToString()}, {"partition", Printable(partition)}});
+  for (const auto& [table, partition, need] : inventory.ranking.most_deltas) {
+    out.Add(need.facts.delta_count,
+            {{"table", table.ToString()}, {"partition", Printable(partition)}});
+  }
 }
 
 }  // namespace

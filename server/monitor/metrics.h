@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "server/monitor/inventory.h"
 #include "server/monitor/overview.h"
 
 namespace skep::monitor {

@@ -23,18 +23,18 @@ LockId NextInChain(const state::State& state, const state::Blocker& blocker) {
   return waiting.empty() ? LockId() : waiting.front().lock;
 }
 
-std::vector<state::Blocker> ChainOf(const state::State& state, LockId lock, state::Now now) {
-  std::vector<state::Blocker> chain;
-  while (!lock.is_none() && chain.size() < kMaxChain) {
+Overview::Wait WaitOf(const state::State& state, const LockRow& request, state::Now now) {
+  Overview::Wait wait{request, {}, {}};
+  for (LockId lock = request.lock; !lock.is_none() && wait.chain.size() < kMaxChain;) {
     const absl::StatusOr<state::LockAnswer> answer = state.ExplainLock(lock, now);
     if (!answer.ok() || answer->blocked_by.empty()) break;
+    wait.holders = answer->blocked_by;
+    std::erase_if(wait.holders, [](const auto& one) { return one.state != LockState::kAcquired; });
     // A holder says more than another waiter.
-    const auto holder =
-        std::ranges::find(answer->blocked_by, LockState::kAcquired, &state::Blocker::state);
-    chain.push_back(holder != answer->blocked_by.end() ? *holder : answer->blocked_by.front());
-    lock = NextInChain(state, chain.back());
+    wait.chain.push_back((wait.holders.empty() ? answer->blocked_by : wait.holders).front());
+    lock = NextInChain(state, wait.chain.back());
   }
-  return chain;
+  return wait;
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts dae
   overview.transactions = state.Txns({.limit = Overview::kMaxRows}, now);
   for (const LockRow& lock : state.Locks({.waiting_only = true, .limit = Overview::kMaxRows})) {
     if (overview.waits.empty() || overview.waits.back().lock.lock != lock.lock)
-      overview.waits.push_back({lock, ChainOf(state, lock.lock, now)});
+      overview.waits.push_back(WaitOf(state, lock, now));
   }
   for (const CompactionState listed : {CompactionState::kWorking,
                                        CompactionState::kInitiated,

@@ -13,17 +13,10 @@
 #include "server/state/files/table_concerns.h"
 #include "server/state/replicas/replicas.h"
 #include "server/state/state.h"
-#include "server/state/trash/space_commands.h"
 #include "storage/meta/archive/archiving_store.h"
 #include "storage/meta/failover.h"
 
 namespace skep::monitor {
-
-struct PartitionDeltas {
-  TableName table;
-  std::string partition;
-  int64_t deltas = 0;  // delta and delete delta directories on disk
-};
 
 // What the daemon knows outside the state.
 struct DaemonFacts {
@@ -61,6 +54,7 @@ struct Overview {
     LockRow lock;
     // Each one is in the way of the one before it.
     std::vector<state::Blocker> chain;
+    std::vector<state::Blocker> holders;  // all that hold a lock in the way of the last waiter
   };
   struct Suspension {
     TableName table;
@@ -86,18 +80,5 @@ struct Overview {
 Overview ReadOverview(const state::State& state, state::Now now, DaemonFacts daemon);
 // Is called on the loop's thread.
 using ReadsOverview = std::function<Overview(const state::State&, state::Now)>;
-
-// What the warehouse holds.
-struct Inventory {
-  struct Table {
-    state::StoredTable stored;
-    int64_t trash_bytes = 0;
-  };
-  std::vector<Table> tables = {};  // the live ones, largest first
-  int64_t bytes = 0;
-  int64_t trash_bytes = 0;  // also of dropped and external tables
-  std::optional<int64_t> trash_limit;
-  std::vector<PartitionDeltas> partitions;  // most deltas first
-};
 
 }  // namespace skep::monitor

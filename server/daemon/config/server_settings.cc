@@ -134,7 +134,7 @@ void AddStoreKeys(std::vector<Setting>* table) {
                            ReadTrusted));
   table->push_back(DurationKey(SKEP_FIELD(monitor.interval),
                                "1m",
-                               "How often the delta directories of changed partitions are counted.",
+                               "How often the status page and the metrics rank the partitions.",
                                milliseconds(10),
                                milliseconds(86'400'000)));
   table->push_back(DurationKey(SKEP_FIELD(monitor.max_replica_lag),

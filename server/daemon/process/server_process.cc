@@ -283,7 +283,7 @@ class ServerProcess {
   const Timestamp start_time_ = clock_.Now();
   const std::unique_ptr<meta::StoreBackend> backend_ = BackendOf(settings_, start_time_);
   monitor::HttpServer http_{[this](const monitor::PageRequest& request) {
-    return InactivePage(request.page, kVersion, backend_->Failover());
+    return InactivePage(request.page, kVersion, backend_->Failover(), clock_.Now());
   }};
   Notifier notifier_;
   bool started_ = false;

@@ -39,54 +39,69 @@ std::string WithCode(std::string_view text) {
 }
 
 // Shows the first parts, and the others on a click.
-std::string Folded(std::span<const std::string> parts) {
-  constexpr size_t kShown = 3;
-  if (parts.size() <= kShown + 1) return JoinText(parts, "");
+std::string Folded(std::span<const std::string> parts, size_t shown) {
+  if (parts.size() <= shown + 1) return JoinText(parts, "");
   return fmt::format("{}<details><summary>{} more</summary>{}</details>\n",
-                     JoinText(parts.first(kShown), ""),
-                     parts.size() - kShown,
-                     JoinText(parts.subspan(kShown), ""));
+                     JoinText(parts.first(shown), ""),
+                     parts.size() - shown,
+                     JoinText(parts.subspan(shown), ""));
 }
 
 std::string CauseBox(const Group& group) {
-  std::set<std::string> links, told = {""};
-  std::vector<std::string> entries;
-  for (const Group& alike : GroupBy(group, &Finding::command)) {
-    std::vector<std::string> problems;
-    std::string advice;
-    for (const Finding& one : alike) {
-      problems.push_back("<p>" + WithCode(one.problem) + "</p>\n");
-      if (told.insert(one.advice).second) advice += "<p>→ " + WithCode(one.advice) + "</p>\n";
-      if (!one.table.empty()) links.insert(" " + TableLink(one.table, one.table));
-    }
-    entries.push_back(Folded(problems) + advice + "<pre>" + Escape(alike.front().command) +
-                      "</pre>\n");
+  constexpr size_t kShown = 3;
+  static constexpr char kWithoutCopy[] =
+      "<p>If the trash has no good copy, add <code>--from</code> with the directory of a backup. "
+      "Without one, add <code>--accept-loss</code>, which gives up the rows for good.</p>\n";
+  std::set<std::string> links;
+  for (const Finding& one : group) {
+    if (!one.table.empty()) links.insert(" " + TableLink(one.table, one.table));
   }
   return fmt::format(
       "<article class=\"{0}\"><header><mark>{0}</mark> <h3>{1}</h3>{2}</header>\n{3}</article>\n",
       SeverityName(group.front().severity),
       absl::StrReplaceAll(std::string(group.front().cause), {{"_", " "}}),
-      Folded(std::vector(links.begin(), links.end())),
-      Folded(entries));
+      Folded(std::vector(links.begin(), links.end()), kShown),
+      ProblemsByCommand(group, kShown) +
+          (group.front().cause == kDamagedFiles ? kWithoutCopy : ""));
 }
 
 }  // namespace
 
-std::string Verdict(const std::vector<Finding>& findings) {
-  if (findings.empty()) return "<p role=\"status\" class=\"healthy\"><b>Healthy</b></p>\n";
+std::string ProblemsByCommand(const std::vector<Finding>& findings, size_t shown) {
+  std::set<std::string> told = {""};
+  std::vector<std::string> entries;
+  for (const Group& alike : GroupBy(findings, &Finding::command)) {
+    std::vector<std::string> problems;
+    std::string advice;
+    for (const Finding& one : alike) {
+      problems.push_back("<p>" + WithCode(one.problem) + "</p>\n");
+      if (told.insert(one.advice).second) advice += "<p>→ " + WithCode(one.advice) + "</p>\n";
+    }
+    entries.push_back(Folded(problems, shown) + advice + "<pre>" + Escape(alike.front().command) +
+                      "</pre>\n");
+  }
+  return Folded(entries, shown);
+}
+
+std::string Verdict(const std::vector<Finding>& findings, bool locks_wait) {
+  if (findings.empty()) {
+    return locks_wait ? "<p role=\"status\" class=\"warning\"><b>Locks are waiting</b></p>\n"
+                      : "<p role=\"status\" class=\"healthy\"><b>Healthy</b></p>\n";
+  }
   const std::vector<Group> causes = GroupBy(findings, &Finding::cause);
   const int64_t critical = std::ranges::count(
       causes, Severity::kCritical, [](const Group& group) { return group.front().severity; });
-  return fmt::format("<p role=\"status\" class=\"{}\"><b>{}</b> {}, {}</p>\n",
-                     SeverityName(findings.front().severity),
-                     critical > 0 ? "Not healthy" : "Needs attention",
-                     Counted(critical, "critical problem"),
-                     Counted(std::ssize(causes) - critical, "warning"));
+  return fmt::format(
+      "<p role=\"status\" class=\"{}\"><b>{}</b> <a href=\"#findings\">{}, {}</a></p>\n",
+      SeverityName(findings.front().severity),
+      critical > 0 ? "Not healthy" : "Needs attention",
+      Counted(critical, "critical problem"),
+      Counted(std::ssize(causes) - critical, "warning"));
 }
 
 std::string FindingsSection(const std::vector<Finding>& findings) {
   if (findings.empty()) return "";
-  return "<section><h2>Findings</h2>\n" +
+  return "<section id=\"findings\"><h2>Findings</h2>\n" +
          JoinText(GroupBy(findings, &Finding::cause), "", CauseBox) + "</section>\n";
 }
 

@@ -15,35 +15,47 @@ namespace {
 
 constexpr std::string_view kHead = R"(<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<meta http-equiv="refresh" content="30"><title>Skep</title><style>
+<style>
 :root { color-scheme: light dark; font: 15px/1.4 system-ui, sans-serif }
-body { max-width: 80em; margin: 1em auto; padding: 0 1em }
+body { max-width: 80em; margin: .6em auto; padding: 0 1em; overflow-wrap: anywhere }
+h1 { margin: 0; font-size: 1.6em }
 h1 a { color: inherit; text-decoration: none }
 h2 { font-size: 1.15em; margin: 1.6em 0 .4em }
-section { overflow-x: auto }
+.answers { display: grid; gap: 0 2em; grid-template-columns: repeat(auto-fit, minmax(min(30em, 100%), 1fr)) }
+.answers h2 { margin-top: .5em } .answers p { margin: .3em 0 }
 table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; vertical-align: top; padding: .3em 1.2em .3em 0; border-bottom: 1px solid #8884 }
-th, small, dt { font-weight: normal; color: color-mix(in srgb, currentColor 70%, transparent) }
+th, td:not(.long) { white-space: nowrap }
+th, small, dt, td::before { font-weight: normal; color: color-mix(in srgb, currentColor 70%, transparent) }
 .healthy { --tone: #1a7f37 } .warning, .note { --tone: #a86400 } .critical, [role=alert] { --tone: #cf222e }
-[role=status], [role=alert], article { margin: .6em 0; padding: .6em 1em; overflow-wrap: anywhere;
+[role=status], [role=alert], article { margin: .6em 0; padding: .5em 1em;
   border-left: .3em solid var(--tone); background: color-mix(in srgb, var(--tone) 9%, transparent) }
 [role=status] b { font-size: 1.3em }
 dl, .charts { display: grid; gap: .8em 1.5em; margin: 1.2em 0 }
 dl { grid-template-columns: repeat(auto-fit, minmax(8.5em, 1fr)) }
 dd { margin: 0; font-size: 1.3em; font-weight: 600 }
 .charts { grid-template-columns: repeat(auto-fit, minmax(15em, 1fr)) }
-figure { margin: 0 }
+figure { margin: 0; display: grid; gap: 0 .4em; grid-template-columns: auto 1fr }
+figcaption { grid-column: span 2 } footer { grid-column: 2 }
+figure div { display: grid; align-content: space-between; text-align: right; line-height: 1 }
 svg { display: block; width: 100%; height: 3.6em; fill: #3b82c4; background: #8881 }
-figcaption, footer, header, [role=status] { display: flex; flex-wrap: wrap; gap: 0 .7em; align-items: baseline }
-figcaption, footer { justify-content: space-between }
+footer, header, [role=status] { display: flex; flex-wrap: wrap; gap: 0 .7em; align-items: baseline }
+footer { justify-content: space-between }
 mark { background: var(--tone); color: #fff; padding: .1em .6em; border-radius: 1em; font-size: .85em }
 h3, article p, pre { margin: .3em 0; font-size: 1em }
 pre + p, pre + details { margin-top: 1em }
 h3::first-letter { text-transform: uppercase }
 pre, code { font: .9em ui-monospace, monospace }
 pre { width: fit-content; padding: .3em .6em; background: Canvas; border: 1px solid #8884; white-space: pre-wrap; user-select: all }
-</style></head><body><h1><a href=".">Skep</a></h1>
-)";
+@media (max-width: 60em) {
+  :root { font-size: 14px }
+  tr { display: flex; flex-wrap: wrap; gap: 0 1em; padding: .3em 0; border-bottom: 1px solid #8884 }
+  tr:first-child, td:empty { display: none }
+  td { padding: 0; border: 0 }
+  td::before { content: attr(data-column) " " }
+  td[data-column=Table] { order: -1; width: 100% } td[data-column=Table]::before { content: none }
+}
+</style>)";
 
 std::string EncodeParameter(std::string_view text) {
   std::string encoded;
@@ -53,6 +65,10 @@ std::string EncodeParameter(std::string_view text) {
                                                                  : fmt::format("%{:02X}", byte);
   }
   return encoded;
+}
+
+std::string InUtc(const char* format, Timestamp time) {
+  return absl::FormatTime(format, absl::FromChrono(time), absl::UTCTimeZone());
 }
 
 std::string Cell(const std::string& column, const std::string& text) {
@@ -68,8 +84,22 @@ std::string Escape(std::string_view text) {
                              {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}});
 }
 
-std::string Document(const std::string& body) {
-  return std::string(kHead) + body + "</body></html>\n";
+std::string Document(std::string_view title,
+                     std::string_view host,
+                     Timestamp now,
+                     const std::string& body,
+                     bool refreshes) {
+  static constexpr char kPage[] = R"({0}{1}<title>{2} – Skep on {3}</title></head><body><header>
+<h1><a href=".">Skep</a></h1> <small>{3}, {4} UTC</small> <a href="table">Tables</a></header>
+{5}</body></html>
+)";
+  return fmt::format(kPage,
+                     kHead,
+                     refreshes ? R"(<meta http-equiv="refresh" content="30">)" : "",
+                     Escape(title),
+                     Escape(host),
+                     InUtc("%Y-%m-%d %H:%M:%S", now),
+                     body);
 }
 
 std::string Age(Timestamp now, Timestamp since) {
@@ -88,23 +118,33 @@ std::string TableLink(const std::string& table, std::string_view text, const std
 std::string Section(std::string_view title,
                     const std::vector<std::string>& columns,
                     const Rows& rows) {
-  std::string html = fmt::format("<section><h2>{}</h2>", title);
-  if (rows.empty()) return html + "<p>None.</p></section>\n";
-  html += "<table><tr><th>" + JoinText(columns, "</th><th>") + "</th></tr>\n";
-  for (const std::vector<std::string>& row : rows) {
-    html += "<tr>";
-    for (size_t i = 0; i < row.size(); ++i) html += "<td>" + Cell(columns[i], row[i]) + "</td>";
-    html += "</tr>\n";
-  }
-  return html + "</table></section>\n";
+  return fmt::format("<section><h2>{}</h2>{}</section>\n",
+                     title,
+                     rows.empty() ? "<p>None.</p>" : HtmlTable(columns, rows));
 }
 
-std::string Chart(std::string_view title, const std::vector<int64_t>& minutes) {
+std::string HtmlTable(const std::vector<std::string>& columns, const Rows& rows) {
+  std::string html = "<table><tr><th>" + JoinText(columns, "</th><th>") + "</th></tr>\n";
+  for (const std::vector<std::string>& row : rows) {
+    html += "<tr>";
+    for (size_t i = 0; i < row.size(); ++i) {
+      html += fmt::format(R"(<td data-column="{}"{}>{}</td>)",
+                          columns[i],
+                          row[i].size() > 20 ? R"( class="long")" : "",
+                          Cell(columns[i], row[i]));
+    }
+    html += "</tr>\n";
+  }
+  return html + "</table>";
+}
+
+std::string Chart(std::string_view title, const std::vector<int64_t>& minutes, Timestamp now) {
   static constexpr char kBar[] =
       R"(<rect x="{0}" y="{1}" width=".8" height="{2}"><title>{3} min ago: {4}</title></rect>)";
-  static constexpr char kFigure[] = R"(<figure><figcaption>{0} <small>peak {1}</small></figcaption>
+  static constexpr char kFigure[] = R"(<figure><figcaption>{0}</figcaption>
+<div><small>{1}</small> <small>0</small></div>
 <svg role="img" aria-label="{0}" viewBox="0 0 60 100" preserveAspectRatio="none">{2}</svg>
-<footer><small>an hour ago</small> <small>now</small></footer></figure>
+<footer><small>{3}</small> <small>{4}</small> <small>{5} UTC</small></footer></figure>
 )";
   const int64_t peak = std::ranges::max(minutes);
   std::string bars;
@@ -115,7 +155,9 @@ std::string Chart(std::string_view title, const std::vector<int64_t>& minutes) {
     const int64_t height = std::max<int64_t>(100 * value / peak, 3);  // so that a small one shows
     bars += fmt::format(kBar, 59 - age, 100 - height, height, age, value);
   }
-  return fmt::format(kFigure, title, peak, bars);
+  const auto before = [&](int ago) { return InUtc("%H:%M", now - std::chrono::minutes(ago)); };
+  return fmt::format(
+      kFigure, title, std::max<int64_t>(peak, 1), bars, before(60), before(30), before(0));
 }
 
 std::string CompactionsSection(std::string_view title,
@@ -132,7 +174,7 @@ std::string CompactionsSection(std::string_view title,
                     absl::StrReplaceAll(AsciiLower(CompactionStateName(row.state)), {{"_", " "}}),
                     has_progress ? std::to_string(100 * (copied + rewritten) / total) : "",
                     total > 0 ? FormatBytes(total) : "",
-                    Age(now, row.enqueue_time),
+                    Age(now, std::max(row.enqueue_time, row.end_time)),
                     row.worker,
                     row.error});
   }

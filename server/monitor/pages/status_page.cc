@@ -2,21 +2,57 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
 
 #include <fmt/format.h>
 
 #include "server/monitor/pages/findings.h"
 #include "server/monitor/pages/html.h"
+#include "storage/base/counted.h"
 #include "storage/base/quantities.h"
 #include "storage/base/text.h"
 
 namespace skep::monitor {
 namespace {
 
-std::string Owner(const auto& lock) {
-  return (lock.txn.is_none() ? "lock " + lock.lock.ToString()
-                             : "transaction " + lock.txn.ToString()) +
-         " (" + lock.user + ")";
+std::string WhoBlocksWhom(const Overview& overview) {
+  const std::vector<Finding> waits = Transformed(overview.waits, [&](const Overview::Wait& wait) {
+    return AboutLockWait(wait, overview.now);
+  });
+  return "<section><h2>Who blocks whom</h2>\n" +
+         (waits.empty() ? "<p>No lock is waiting.</p>" : ProblemsByCommand(waits, 1)) +
+         "</section>\n";
+}
+
+std::string NeedsTable(std::span<const PartitionNeed> needs) {
+  const Rows rows = Transformed(needs, [](const PartitionNeed& one) {
+    const duties::Need& need = one.need;
+    std::string due = need.due ? AsciiLower(CompactionTypeName(*need.due)) : "no";
+    if (!need.under_way.is_none()) due += ", requested";
+    if (!need.blocked_by.empty()) due += ", but " + need.blocked_by;
+    return std::vector{ObjectName(one.table, one.partition),
+                       std::to_string(need.facts.delta_count),
+                       std::to_string(need.delta_threshold),
+                       due};
+  });
+  return rows.empty() ? "" : HtmlTable({"Table", "Deltas", "Threshold", "Due"}, rows);
+}
+
+std::string WhatNeedsCompaction(const Ranking& ranking, Timestamp now) {
+  const std::string html = "<section><h2>What needs compaction</h2>\n";
+  if (ranking.time == Timestamp()) return html + "<p>Counting.</p></section>\n";
+  const std::string age = "<small>Counted " + Age(now, ranking.time) + " ago.</small>";
+  if (ranking.due.empty()) return html + "<p>Nothing is due. " + age + "</p></section>\n";
+  std::string summary = "<p>Those that are due are held back. " + age + "</p>\n";
+  if (ranking.due_count > 0) {
+    summary =
+        fmt::format("<p>{}, with {} to rewrite. {}</p>\n<pre>skepctl compact '*.*' --due</pre>\n",
+                    Counted(ranking.due_count, "partition"),
+                    FormatBytes(ranking.rewrite_bytes),
+                    age);
+  }
+  const size_t shown = std::min<size_t>(ranking.due.size(), 4);
+  return html + summary + NeedsTable(std::span(ranking.due).first(shown)) + "</section>\n";
 }
 
 std::string KeyFigures(const Overview& overview, const Inventory& inventory) {
@@ -33,10 +69,10 @@ std::string KeyFigures(const Overview& overview, const Inventory& inventory) {
          fmt::format(kFigure, "Last backup", age, "") + "</dl>\n";
 }
 
-std::string Charts(const LastHour& hour) {
-  return "<section class=\"charts\">" + Chart("Commits per minute", hour.commits) +
-         Chart("Lock waits per minute", hour.lock_waits) +
-         Chart("Most deltas in a partition", hour.deltas) + "</section>\n";
+std::string Charts(const LastHour& hour, Timestamp now) {
+  return "<section class=\"charts\">" + Chart("Commits per minute", hour.commits, now) +
+         Chart("Lock waits per minute", hour.lock_waits, now) +
+         Chart("Most deltas in a partition", hour.deltas, now) + "</section>\n";
 }
 
 std::string Server(const Overview& overview) {
@@ -55,18 +91,18 @@ std::string Server(const Overview& overview) {
 
 std::string Waits(const Overview& overview) {
   Rows rows;
-  for (const auto& [lock, chain] : overview.waits) {
+  for (const auto& [lock, chain, holders] : overview.waits) {
     std::vector<std::string> steps;
     steps.reserve(chain.size());
     for (const state::Blocker& blocker : chain) {
       steps.push_back(fmt::format("{} {} {} on {}",
-                                  Owner(blocker),
+                                  LockOwner(blocker),
                                   blocker.state == LockState::kWaiting ? "is queued for" : "holds",
                                   LockKindName(blocker.kind),
                                   blocker.resource.ToString()));
     }
     rows.push_back({lock.lock.ToString(),
-                    Owner(lock),
+                    LockOwner(lock),
                     fmt::format("{} on {}", LockKindName(lock.kind), lock.resource.ToString()),
                     Age(overview.now, lock.request_time),
                     JoinText(steps, " → ")});
@@ -124,10 +160,7 @@ std::string Replicas(std::vector<state::ReplicaLag> replicas) {
 }
 
 std::string Tables(const Inventory& inventory) {
-  Rows partitions, tables;
-  partitions.reserve(inventory.partitions.size());
-  for (const auto& [table, partition, deltas] : inventory.partitions)
-    partitions.push_back({table.ToString(), partition, std::to_string(deltas)});
+  Rows tables;
   for (const auto& [table, trash_bytes] : inventory.tables) {
     if (tables.size() == Overview::kMaxRows) break;
     tables.push_back({table.name.ToString(),
@@ -136,32 +169,39 @@ std::string Tables(const Inventory& inventory) {
                       FormatBytes(table.recorded.bytes),
                       FormatBytes(trash_bytes)});
   }
-  return Section("Partitions with most deltas", {"Table", "Partition", "Deltas"}, partitions) +
+  const std::string deltas = NeedsTable(inventory.ranking.most_deltas);
+  return (deltas.empty() ? "" : "<h2>Partitions with most deltas</h2>" + deltas) +
          Section("Largest tables", {"Table", "Partitions", "Files", "Size", "Trash"}, tables);
 }
 
-constexpr char kTableForm[] = R"(<form action="table"><label>Table
-<input name="name" placeholder="sales.orders" required></label> <button>Show</button></form>
-)";
-
 }  // namespace
 
-std::string StandbyPage(const meta::FailoverStatus& failover) {
+std::string StandbyPage(const meta::FailoverStatus& failover, Timestamp now) {
   const std::string alert =
       "<p role=\"alert\">It cannot take over: " + Escape(failover.problem) + "</p>\n";
-  return Document(fmt::format("<p>{} is a standby. The lease was last taken by {}.</p>\n{}",
-                              Escape(failover.name),
-                              Escape(failover.holder),
-                              failover.problem.empty() ? "" : alert));
+  const std::string body =
+      fmt::format("<p>{} is a standby. The lease was last taken by {}.</p>\n{}",
+                  Escape(failover.name),
+                  Escape(failover.holder),
+                  failover.problem.empty() ? "" : alert);
+  return Document("Standby", failover.name, now, body, /*refreshes=*/true);
 }
 
-std::string StatusPage(const Overview& overview, const Inventory& inventory, const LastHour& hour) {
+std::string StatusPage(const Overview& overview,
+                       const Inventory& inventory,
+                       const LastHour& hour,
+                       const std::vector<CompactionRow>& finished) {
   const std::vector<Finding> findings = CheckHealth(overview);
-  return Document(Verdict(findings) + KeyFigures(overview, inventory) + Charts(hour) +
-                  FindingsSection(findings) +
-                  CompactionsSection("Unfinished compactions", overview.compactions, overview.now) +
-                  Waits(overview) + Transactions(overview) + Server(overview) + kTableForm +
-                  Storage(overview, inventory) + Replicas(overview.replicas) + Tables(inventory));
+  const Timestamp now = overview.now;
+  const std::string body =
+      Verdict(findings, !overview.waits.empty()) + "<div class=\"answers\">" +
+      WhoBlocksWhom(overview) + WhatNeedsCompaction(inventory.ranking, now) + "</div>\n" +
+      FindingsSection(findings) + KeyFigures(overview, inventory) + Charts(hour, now) +
+      CompactionsSection("Unfinished compactions", overview.compactions, now) +
+      CompactionsSection("Newest finished compactions", finished, now) + Waits(overview) +
+      Transactions(overview) + Server(overview) + Storage(overview, inventory) +
+      Replicas(overview.replicas) + Tables(inventory);
+  return Document("Status", overview.daemon.host, now, body, /*refreshes=*/true);
 }
 
 }  // namespace skep::monitor

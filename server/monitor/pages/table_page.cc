@@ -1,7 +1,6 @@
 #include "server/monitor/pages/table_page.h"
 
 #include <algorithm>
-#include <functional>
 #include <iterator>
 #include <set>
 
@@ -19,6 +18,7 @@
 #include "storage/base/quantities.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 
 namespace skep::monitor {
 namespace {
@@ -49,9 +49,9 @@ std::string PartitionsSection(const TableDetails& details) {
   const std::string name = details.table.name.ToString();
   return html +
          fmt::format(R"(<form action="table"><p>{} <input type="hidden" name="name" value="{}">
-<label>or those after <input name="after" placeholder="{}"></label> <button>Show</button></p></form>
+<label>or those before <input name="after" placeholder="{}"></label> <button>Show</button></p></form>
 )",
-                     TableLink(name, "Next partitions", details.partitions.back().partition),
+                     TableLink(name, "Earlier partitions", details.partitions.back().partition),
                      Escape(name),
                      Escape(details.partitions.back().partition));
 }
@@ -80,37 +80,40 @@ absl::StatusOr<TableDetails> ReadTableDetails(const state::State& state,
                                               const std::string& after) {
   const TableRow* const table =
       state.catalog().FindTable(ParseTableName(name).value_or(TableName()));
-  if (table == nullptr)
-    return absl::NotFoundError("there is no table '" + Printable(name) + "'; give DB.TABLE");
+  if (table == nullptr) return absl::NotFoundError("there is no such table");
   TableDetails details{*table, state.trash().FindStoredTable(table->id)};
   if (!details.stored) return details;
   std::vector<std::string> partitions(1);
   if (details.stored->partition_levels > 0) {
-    SKEP_ASSIGN_OR_RETURN(partitions,
-                          state.catalog().Partitions(table->name, after, Overview::kMaxRows + 1));
+    SKEP_ASSIGN_OR_RETURN(partitions, state.catalog().Partitions(table->name, "", INT32_MAX));
+    std::erase_if(partitions, [&](const auto& one) { return !after.empty() && one >= after; });
+    std::ranges::reverse(partitions);
   }
   details.has_more = partitions.size() > Overview::kMaxRows;
-  if (details.has_more) partitions.pop_back();
+  if (details.has_more) partitions.resize(Overview::kMaxRows);
   for (const std::string& partition : partitions) {
     SKEP_ASSIGN_OR_RETURN(details.partitions.emplace_back(),
                           state.files().RecordOf(table->id, partition));
-    std::ranges::move(state.compactions().List({.table = table->name, .partition = partition}),
-                      std::back_inserter(details.compactions));
   }
+  details.compactions = state.compactions().Newest(table->id, Overview::kMaxRows);
   details.versions = state.history().NewestVersions(table->id, Overview::kMaxRows, now);
   return details;
 }
 
 std::string TablePage(TableDetails details, int64_t trash_bytes, const Overview& overview) {
   const TableRow& table = details.table;
-  std::string html =
-      fmt::format("<h2>{}</h2><p>{}</p>\n", Escape(table.name.ToString()), Escape(table.location));
+  std::string html = fmt::format("<h2>{}</h2><p>{}</p>\n",
+                                 Escape(table.name.ToString()),
+                                 Escape(fs::PrintableLocation(table.location)));
   std::vector<Finding> findings = CheckHealth(overview);
   std::erase_if(findings, [&](const Finding& one) { return one.table != table.name.ToString(); });
   const std::string attention = FindingsSection(findings);
+  const auto page = [&](const std::string& rest) {
+    return Document(
+        table.name.ToString(), overview.daemon.host, overview.now, html + attention + rest);
+  };
   if (!details.stored)
-    return Document(html + attention +
-                    "<p>It is not transactional, so Skep records no files or versions of it.</p>");
+    return page("<p>It is not transactional, so Skep records no files or versions of it.</p>");
   const state::StoredTable& stored = *details.stored;
   html += fmt::format(
       "<p>{} in {}{}. Trash: {}.</p>\n",
@@ -121,10 +124,32 @@ std::string TablePage(TableDetails details, int64_t trash_bytes, const Overview&
   const auto replica = std::ranges::find(overview.replicas, table.name, &state::ReplicaLag::name);
   if (replica != overview.replicas.end())
     html += "<p>It is a replica, with a lag of " + FormatSpan(replica->lag) + ".</p>\n";
-  std::ranges::sort(details.compactions, std::greater(), &CompactionRow::id);
-  return Document(html + attention + PartitionsSection(details) +
-                  CompactionsSection("Their compactions", details.compactions, overview.now) +
-                  VersionsSection(details.versions));
+  return page(CompactionsSection("Newest compactions", details.compactions, overview.now) +
+              PartitionsSection(details) + VersionsSection(details.versions));
+}
+
+std::string TableSearch(const state::State& state, const std::string& text) {
+  static constexpr char kForm[] = R"(<form action="table"><p><label>Name contains
+<input name="name" value="{}"></label> <button>Find</button></p></form>
+)";
+  const std::string part = AsciiLower(TrimBlanks(text));
+  Rows rows;
+  for (std::string after; rows.size() <= Overview::kMaxRows;) {
+    const std::vector<state::TableInfo> tables =
+        state.catalog().Tables("", after, Overview::kMaxRows);
+    if (tables.empty()) break;
+    for (const state::TableInfo& table : tables) {
+      after = table.row.name.ToString();
+      if (after.find(part) != std::string::npos)
+        rows.push_back({after,
+                        AsciiLower(TableKindName(table.row.kind)),
+                        fs::PrintableLocation(table.row.location)});
+    }
+  }
+  const bool has_more = rows.size() > Overview::kMaxRows;
+  if (has_more) rows.resize(Overview::kMaxRows);
+  return fmt::format(kForm, Escape(text)) + Section("Tables", {"Table", "Kind", "Location"}, rows) +
+         (has_more ? "<p>There are more. Give a part of the name to find them.</p>\n" : "");
 }
 
 }  // namespace skep::monitor

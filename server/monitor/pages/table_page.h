@@ -16,11 +16,11 @@ struct TableDetails {
   std::optional<state::StoredTable> stored = {};  // unset unless it is transactional
   std::vector<FileRecord> partitions = {};
   bool has_more = false;
-  std::vector<CompactionRow> compactions = {};  // of those partitions
+  std::vector<CompactionRow> compactions = {};  // newest first
   std::vector<CommittedVersion> versions = {};
 };
 
-// Takes the partitions behind `after`. Errors: NOT_FOUND.
+// Takes the partitions in descending order, from behind `after`. Errors: NOT_FOUND.
 absl::StatusOr<TableDetails> ReadTableDetails(const state::State& state,
                                               state::Now now,
                                               const std::string& name,
@@ -28,5 +28,8 @@ absl::StatusOr<TableDetails> ReadTableDetails(const state::State& state,
 
 // A complete HTML document.
 std::string TablePage(TableDetails details, int64_t trash_bytes, const Overview& overview);
+
+// The form that finds tables of any kind, and the first ones whose names contain `text`.
+std::string TableSearch(const state::State& state, const std::string& text);
 
 }  // namespace skep::monitor

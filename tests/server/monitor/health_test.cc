@@ -35,6 +35,26 @@ TEST(HealthTest, ALongCompactionIsNoLongTransactionAndHidesNone) {
   EXPECT_EQ(found[0].Remedy(), "skepctl explain transaction 2");
 }
 
+TEST(HealthTest, ALongLockWaitNamesItsTableAndEndsEveryHolder) {
+  Overview overview = HealthyOverview();
+  Overview::Wait& wait = overview.waits.emplace_back();
+  wait.lock.resource = {"sales", "orders", ""};
+  wait.lock.request_time = overview.now - minutes(10);
+  wait.holders.resize(3);
+  wait.holders[0].txn = TxnId(7);
+  wait.holders[0].user = "ann";
+  wait.holders[1].txn = TxnId(8);
+  wait.holders[2].lock = LockId(3);
+  EXPECT_TRUE(CheckHealth(overview).empty());
+
+  overview.now += minutes(1);
+  const std::vector<Finding> found = CheckHealth(overview);
+  ASSERT_EQ(found.size(), 1);
+  EXPECT_EQ(found[0].table, "sales.orders");
+  EXPECT_TRUE(found[0].problem.ends_with("on sales.orders, behind transaction 7 (ann) and 2 more"));
+  EXPECT_EQ(found[0].command, "skepctl abort transactions 7 8 && skepctl release lock 3");
+}
+
 TEST(HealthTest, DamageIsTheCauseOfFailuresInItsPartitionOnly) {
   Overview overview = HealthyOverview();
   LoseFile(overview, "city=Val d'Or");

@@ -23,10 +23,12 @@ TEST(StatusPageTest, TheVerdictFollowsTheGravestFinding) {
   EXPECT_THAT(PageOf(overview), HasSubstr("<b>Healthy</b>"));
   EXPECT_THAT(PageOf(overview), Not(HasSubstr("Findings")));
   overview.daemon.cleaner = false;
-  EXPECT_THAT(PageOf(overview),
-              HasSubstr("<b>Needs attention</b> 0 critical problems, 1 warning<"));
+  EXPECT_THAT(
+      PageOf(overview),
+      HasSubstr("<b>Needs attention</b> <a href=\"#findings\">0 critical problems, 1 warning<"));
   overview.daemon.store_full = true;
-  EXPECT_THAT(PageOf(overview), HasSubstr("<b>Not healthy</b> 1 critical problem, 1 warning<"));
+  EXPECT_THAT(PageOf(overview),
+              HasSubstr("<b>Not healthy</b> <a href=\"#findings\">1 critical problem, 1 warning<"));
 }
 
 TEST(StatusPageTest, ThreeLostFilesAreOneCauseAndEachIsToldOnce) {
@@ -39,6 +41,7 @@ TEST(StatusPageTest, ThreeLostFilesAreOneCauseAndEachIsToldOnce) {
   EXPECT_EQ(Occurrences(page, "<pre>"), 3);
   EXPECT_THAT(page, HasSubstr("<pre>skepctl repair 'sales.orders/p=&lt;b&gt;'</pre>"));
   EXPECT_THAT(page, Not(HasSubstr("p=<b>")));
+  EXPECT_EQ(Occurrences(page, "--accept-loss"), 1);
 }
 
 TEST(StatusPageTest, ManyFindingsAreFoldedAndShareTheirRemedy) {
@@ -57,13 +60,16 @@ TEST(StatusPageTest, ARunningCompactionHasABarOnceItsSizeIsKnown) {
                           CompactionOfOrders(2, "p=2", CompactionState::kWorking)};
   overview.compactions[0].bytes = {.total = 2000, .copied = 500, .rewritten = 340};
   const std::string page = PageOf(overview);
-  EXPECT_THAT(page, HasSubstr(R"(value="42"></progress>&nbsp;42%</td><td>2.0 KB</td>)"));
+  EXPECT_THAT(
+      page,
+      HasSubstr(R"(value="42"></progress>&nbsp;42%</td><td data-column="Input">2.0 KB</td>)"));
   EXPECT_EQ(Occurrences(page, "<progress"), 1);
 }
 
 TEST(StatusPageTest, BarsAreScaledToThePeakAndEndAtTheRightEdge) {
   const std::string page = StatusPage(HealthyOverview(), {}, {.commits = {200, 0, 50}});
-  EXPECT_THAT(page, HasSubstr("Commits per minute <small>peak 200<"));
+  EXPECT_THAT(page, HasSubstr("Commits per minute</figcaption>\n<div><small>200<"));
+  EXPECT_THAT(page, HasSubstr("<small>23:00</small> <small>23:30</small> <small>00:00 UTC<"));
   EXPECT_THAT(page, HasSubstr(R"(x="57" y="0" width=".8" height="100"><title>2 min ago: 200<)"));
   EXPECT_THAT(page, HasSubstr(R"(x="59" y="75" width=".8" height="25"><title>0 min ago: 50<)"));
   EXPECT_EQ(Occurrences(page, "<rect"), 2);

@@ -9,6 +9,10 @@ from tests.support.sql.sql_harness import SqlTest
 MARKUP = "<img><b>&amp;"
 
 
+def without_cell_attributes(page):
+    return re.sub(r"<td [^>]*>", "<td>", page)
+
+
 class MonitorTest(SqlTest):
     daemon_options: tuple = ("--monitor.listen", "127.0.0.1:0", "--monitor.interval", "20ms", "--log.level", "debug")
 
@@ -20,7 +24,7 @@ class MonitorTest(SqlTest):
 
     def get(self, path):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url() + path) as response:
-            return response.read().decode()
+            return without_cell_attributes(response.read().decode())
 
     def metrics(self):
         samples = (line.rpartition(" ") for line in self.get("/metrics").splitlines() if not line.startswith("#"))
@@ -39,5 +43,5 @@ class MonitorTest(SqlTest):
         self.wait_for_waiter()
         self.start("UPDATE b SET k = 3")
         wait_for(lambda: self.metrics()['skep_locks{state="waiting"}'] == 2, "two waiting locks")
-        wait_for(lambda: f"{self.database}.p</a></td><td>s=" in self.get("/"), "the count of deltas")
+        wait_for(lambda: f"{self.database}.p/s=" in self.get("/"), "the count of deltas")
         return first

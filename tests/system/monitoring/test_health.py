@@ -5,7 +5,6 @@ import json
 import re
 import shlex
 import shutil
-import urllib.error
 
 from tests.support.daemon.monitor_harness import MARKUP, MonitorTest
 from tests.support.daemon.secure_daemon import Client
@@ -24,7 +23,7 @@ class HealthCase(MonitorTest):
     def assert_found(self, check, text):
         wait_for(lambda: self.count(check) == 1, check)
         self.assertEqual(sum(text in problem for problem in self.findings()), 1)
-        self.assertIn(text, html.unescape(self.get("/").split("<h2>")[1]))
+        self.assertIn(text, html.unescape(self.get("/").split("<h2>Findings")[1].split("<h2>")[0]))
 
     def commands(self, table):
         return [shlex.split(html.unescape(one)) for one in re.findall("<pre>(.*)</pre>", self.get(f"/table?name={table}"))]
@@ -50,8 +49,8 @@ class Checks(HealthCase):
         (lost := next(place.glob("p=x/*/bucket*"))).unlink()
         self.assertIn(str(lost), "".join(self.findings()))
         self.assert_found("damaged_files", str(lost))
-        link = re.findall(r'href="([^"]*)">Next', self.get(f"/table?name={table}"))[0]
-        self.assertEqual(re.findall(r"<td>p=(\d+)", self.get("/" + html.unescape(link))), list(map(str, range(100, 200))))
+        link = re.findall(r'href="([^"]*)">Earlier', self.get(f"/table?name={table}"))[0]
+        self.assertEqual(re.findall(r"<td>p=(\d+)", self.get("/" + html.unescape(link))), list(map(str, range(900, 800, -1))))
         self.sql("DROP TABLE t PURGE")
 
     def test_only_its_own_files_leave_a_dropped_partition(self):
@@ -89,9 +88,7 @@ class Checks(HealthCase):
             self.assertEqual(self.metrics()[f'skep_table_bytes{{table="{table}",part="{part}"}}'], int(size[field]))
         page = self.get(f"/table?name={table.upper()}")
         self.assertNotIn("<img", page)
-        self.assertRegex(page, rf"(?s)<td>s={html.escape(MARKUP)}</td><td>1</td>.*major</td><td>succeeded.*<td>3</td>.*INSERT")
-        with self.assertRaisesRegex(urllib.error.HTTPError, "404"):
-            self.get("/table?name=%3Cb%3E")
+        self.assertRegex(page, rf"(?s)major</td><td>succeeded.*<td>s={html.escape(MARKUP)}</td><td>1</td>.*<td>3</td>.*INSERT")
 
 
 class LostFiles(HealthCase):
@@ -107,8 +104,9 @@ class LostFiles(HealthCase):
         self.try_ctl("compact", table, "--type", "major", "--wait")
         wait_for(lambda: (self.count("damaged_files"), self.count("failed_compaction")) == (3, 3), "the findings")
         page = self.get("/")
-        self.assertIn("<b>Not healthy</b> 1 critical problem, 0 warnings", page)
-        self.assertEqual([page.count(html.escape(str(file))) for file in lost], [1, 1, 1])
+        self.assertIn('<b>Not healthy</b> <a href="#findings">1 critical problem, 0 warnings', page)
+        findings = page.split("<h2>Findings")[1].split("<h2>")[0]
+        self.assertEqual([findings.count(html.escape(str(file))) for file in lost], [1, 1, 1])
         self.assertEqual(self.commands(table), [["skepctl", "repair", f"{table}/city={city}"] for city in cities])
         client = Client(self.env["SKEP_ENDPOINT"])
         self.addCleanup(client.channel.close)

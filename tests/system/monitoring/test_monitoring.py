@@ -60,7 +60,7 @@ class EndpointTest(MonitorTest):
         first = self.make_wait_chain()
         page = self.get("/")
         self.assertNotIn("<img", page)
-        self.assertIn(f"<td>s={html.escape(MARKUP)}</td>", page)
+        self.assertIn(f"/s={html.escape(MARKUP)}</a>", page)
         self.assertRegex(page, rf"holds \w+ on {self.database}\.b → .* holds \w+ on {self.database}\.a</td>")
         self.send(first, "ROLLBACK")
         wait_for(lambda: not self.listed("locks"), "the other sessions")

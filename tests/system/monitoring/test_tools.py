@@ -4,6 +4,7 @@ import html
 import json
 import os
 import re
+import socket
 import subprocess
 
 from tests.support.daemon.monitor_harness import MARKUP, MonitorTest
@@ -36,7 +37,7 @@ class ToolTest(MonitorTest):
              "--disable-background-networking", "--disable-component-update", f"--user-data-dir={self.home}/browser",
              *(["--no-sandbox"] if os.geteuid() == 0 else []), "--dump-dom", self.url()],
             capture_output=True, text=True, timeout=120, check=True).stdout
-        self.assertIn("<title>Skep</title>", document)
+        self.assertIn(f"<title>Status – Skep on {socket.gethostname()}</title>", document)
         self.assertNotIn("<img", document)
-        self.assertIn(f"<td>s={html.escape(MARKUP)}</td>", document)
+        self.assertIn(f"/s={html.escape(MARKUP)}</a>", document)
         self.assertRegex(document, r" holds .*\.b → .* holds .*\.a</td>")

@@ -1,0 +1,76 @@
+#include "server/monitor/inventory.h"
+
+#include <algorithm>
+
+#include "server/duties/blocking_call.h"
+#include "server/state/trash/trash.h"
+#include "storage/base/status_macros.h"
+
+namespace skep::monitor {
+namespace {
+
+constexpr size_t kPartitionsPerCommand = 250;
+
+std::vector<PartitionNeed> NeedsAfter(const state::State& state,
+                                      TableId table,
+                                      const std::string& after,
+                                      const duties::InitiatorRules& rules,
+                                      Timestamp now) {
+  const absl::StatusOr<state::TableView> view = state.catalog().View(table);
+  if (!view.ok()) return {};
+  const TableName& name = view->table.name;
+  std::vector<std::string> partitions(1);
+  if (!view->table.schema.partition_columns.empty()) {
+    partitions = state.catalog()
+                     .Partitions(name, after, kPartitionsPerCommand)
+                     .value_or(std::vector<std::string>());
+  }
+  const duties::NeedEstimator estimator(state, *view, rules);
+  return Transformed(partitions, [&](const std::string& partition) {
+    return PartitionNeed{name, partition, estimator.Of(partition, now)};
+  });
+}
+
+void AddLeader(std::vector<PartitionNeed>& leaders, const PartitionNeed& one, auto key) {
+  leaders.insert(std::ranges::upper_bound(leaders, key(one), std::greater(), key), one);
+  if (leaders.size() > Ranking::kLeaders) leaders.pop_back();
+}
+
+void AddToRanking(const PartitionNeed& one, Ranking& ranking) {
+  if (one.need.facts.delta_count == 0) return;
+  AddLeader(ranking.most_deltas, one, [](const auto& it) { return it.need.facts.delta_count; });
+  if (!one.need.due) return;
+  AddLeader(ranking.due, one, [](const auto& it) { return it.need.cost; });
+  if (!one.need.blocked_by.empty()) return;
+  ++ranking.due_count;
+  ranking.rewrite_bytes += one.need.rewrite_bytes;
+}
+
+}  // namespace
+
+absl::StatusOr<Ranking> RankPartitions(duties::CommandPort& port,
+                                       const duties::InitiatorRules& rules,
+                                       const std::atomic<bool>& cancelled) {
+  Ranking ranking;
+  const auto list = [](const state::State& state, state::Now now) {
+    return std::pair(state.trash().StoredTables(), now.wall);
+  };
+  SKEP_ASSIGN_OR_RETURN(const auto listed, duties::BlockingRead(port, list));
+  ranking.time = listed.second;
+  for (const state::StoredTable& table : listed.first) {
+    bool has_more = table.stage == state::StoredTable::Stage::kLive && table.recorded.files > 0;
+    for (std::string after; has_more;) {
+      if (cancelled) return absl::CancelledError();
+      const auto read = [id = table.id, after, rules](const state::State& state, state::Now now) {
+        return NeedsAfter(state, id, after, rules, now.wall);
+      };
+      SKEP_ASSIGN_OR_RETURN(const auto needs, duties::BlockingRead(port, read));
+      for (const PartitionNeed& one : needs) AddToRanking(one, ranking);
+      has_more = needs.size() == kPartitionsPerCommand;
+      if (has_more) after = needs.back().partition;
+    }
+  }
+  return ranking;
+}
+
+}  // namespace skep::monitor
