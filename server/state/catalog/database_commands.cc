@@ -50,10 +50,8 @@ void Catalog::UpdateDatabase(const DatabaseRow& row, const Attachments& attachme
       PropertyIgnoreCase(row.properties, kNoAutoCompactionProperty))
     return;
   // The initiator returns to what it has passed over.
-  for (const TableInfo& table : Tables(row.name, "", INT64_MAX)) {
-    for (const char* partition : {"", ChangeLog::kEveryPartition})
-      impl_->changes.Record(table.row.id, partition, unit.seq());
-  }
+  for (const TableInfo& table : Tables(row.name, "", INT64_MAX))
+    impl_->changes.RecordTable(table.row.id, unit.seq());
 }
 
 absl::StatusOr<bool> Catalog::DropDatabase(const std::string& name, Unit& unit) {

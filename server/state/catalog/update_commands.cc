@@ -20,6 +20,7 @@
 #include "server/state/replicas/in_place.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/hive/column_matching.h"
+#include "storage/model/hive/compaction_properties.h"
 #include "storage/model/properties/known_properties.h"
 #include "storage/model/properties/ownership.h"
 
@@ -178,6 +179,9 @@ void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
     matching_changes[row.id] = unit.seq();
   const Properties& before = old.properties;
   const Properties& after = row.properties;
+  if (PropertyIgnoreCase(before, kNoAutoCompactionProperty) !=
+      PropertyIgnoreCase(after, kNoAutoCompactionProperty))
+    changes.RecordTable(row.id, unit.seq());
   PropertiesEvent changed{EventTableOf(row.id), {}};
   for (const auto& [key, value] : before) {
     if (!after.contains(key)) changed.properties.emplace_back(key, std::nullopt);

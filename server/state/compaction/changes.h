@@ -17,6 +17,10 @@ class ChangeLog {
   // In place of a partition, for a write that did not name its partitions.
   static constexpr char kEveryPartition[] = "*";
 
+  void RecordTable(TableId table, CommitSeq seq) {
+    Record(table, kEveryPartition, seq);
+    Record(table, "", seq);
+  }
   // `seq` never falls.
   void Record(TableId table, const std::string& partition, CommitSeq seq) {
     changes_.Touch(table, partition).seq = seq;

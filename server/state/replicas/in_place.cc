@@ -30,8 +30,7 @@ void TakeFromHive(State::Impl& s, TableRow& row, const TableRow& found, Unit& un
   row.adopted_aborted_txns = found.adopted_aborted_txns;
   s.txns.Skip(row.adopted_txn_bound, unit);
   LeaveOutWriteIds(s, row, unit);
-  s.changes.Record(row.id, ChangeLog::kEveryPartition, unit.seq());
-  s.changes.Record(row.id, "", unit.seq());
+  s.changes.RecordTable(row.id, unit.seq());
 }
 
 }  // namespace

@@ -250,8 +250,7 @@ class ReplicaCommit {
     row.properties.erase(kReplicaRunProperty);
     ApplyDefinitionRules(s_.registry.Find(id), row);
     s_.ReplaceTable(std::move(row), now_, unit_);
-    s_.changes.Record(id, ChangeLog::kEveryPartition, unit_.seq());
-    s_.changes.Record(id, "", unit_.seq());
+    s_.changes.RecordTable(id, unit_.seq());
   }
 
   void BeginAlteration(const ReplicaChange& change) {

@@ -208,6 +208,15 @@ class WithInitiator(TargetTest):
         self.set_off("false")
         wait_for(lambda: self.states() == ["SUCCEEDED"] * 2, "the compactions")
 
+    def test_a_table_is_compacted_once_it_no_longer_opts_out(self):
+        table = f"{self.db}.t"
+        self.sql(f"CREATE TABLE {table} (k int) PARTITIONED BY (p int) TBLPROPERTIES ('no_auto_compaction' = 'true');"
+                 + f"INSERT INTO {table} VALUES (1, 1);" * 12)
+        control = self.table("control", 12)
+        wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", control, "--json"), "the initiator")
+        self.ctl("set", "properties", table, "no_auto_compaction=false")
+        wait_for(lambda: "SUCCEEDED" in self.ctl("show", "compactions", table, "--json"), "the compaction")
+
 
 class Replicas(ReplicaCase):
     def test_a_replica_is_ranked_but_not_compacted(self):
