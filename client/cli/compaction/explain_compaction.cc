@@ -79,7 +79,7 @@ std::string DecisionText(const v1::ExplainCompactionResponse& reply, const TimeC
                         FormatBytes(entry.delta_bytes()),
                         entry.delta_count_threshold(),
                         entry.delta_size_threshold() * 100);
-    if (!entry.blocked_by().empty()) text += "  not queued because: " + entry.blocked_by() + "\n";
+    if (!entry.blocked_by().empty()) text += "  no new one is queued: " + entry.blocked_by() + "\n";
     if (entry.has_latest()) text += LatestText(entry.latest(), times);
   }
   return text.empty() ? "no partitions\n" : text;

@@ -262,7 +262,7 @@ TEST(ExplainCompaction, ShowsTheNumbers) {
             "  base 4.0 MB, 3 deltas with 1.0 MB (thresholds: 10 deltas, 10 % of the base)\n"
             "p=2: nothing to do: 1 delta\n"
             "  base 0 B, 0 deltas with 0 B (thresholds: 10 deltas, 10 % of the base)\n"
-            "  not queued because: NO_AUTO_COMPACTION\n"
+            "  no new one is queued: NO_AUTO_COMPACTION\n"
             "  last: compaction 7, minor, failed 3m ago: bucket_00000 is damaged\n");
 }
 
