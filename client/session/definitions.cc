@@ -12,6 +12,7 @@
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::client {
 
@@ -61,6 +62,14 @@ absl::Status ChangeDatabase(Session& session,
     *definition.mutable_properties() = database.properties();
   }
   if (!owner.empty()) definition.set_owner(owner);
+  // These two count in any case of their names.
+  for (const char* key : {kNoAutoCompactionProperty, kWorkerPoolProperty}) {
+    const auto is_it = [&](const auto& one) { return AsciiEqualsIgnoreCase(one.first, key); };
+    if (std::ranges::none_of(properties, is_it)) continue;
+    auto& kept = *definition.mutable_properties();
+    for (auto it = kept.begin(); it != kept.end();)
+      it = is_it(*it) ? kept.erase(it) : std::next(it);
+  }
   SKEP_RETURN_IF_ERROR(AddProperties(properties, definition.mutable_properties()));
   return session.impl().Call(std::move(request)).status();
 }

@@ -37,6 +37,11 @@ absl::StatusOr<DatabaseRow> ReadDatabase(std::string name, const v1::CreateDatab
         kNoAutoCompactionProperty,
         "is \"" + Printable(off) + "\" for " + row.name + "; it takes true or false");
   }
+  for (const auto& [key, value] : row.properties) {
+    if (AsciiEqualsIgnoreCase(key, kNoAutoCompactionProperty) && !AsciiEqualsIgnoreCase(value, off))
+      return wire::BadField(
+          key, "has another value in other letter case for " + row.name + "; give both the same");
+  }
   return row;
 }
 
