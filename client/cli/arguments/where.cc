@@ -8,6 +8,7 @@
 #include "client/ddl/token_stream.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/format/value_text.h"
 #include "storage/model/errors.h"
 
 namespace skep::cli {
@@ -21,7 +22,8 @@ using ddl::TokenStream;
 
 class WhereParser {
  public:
-  explicit WhereParser(TokenStream& tokens) : tokens_(tokens) {}
+  WhereParser(TokenStream& tokens, const std::vector<Column>& columns)
+      : tokens_(tokens), columns_(columns) {}
 
   absl::StatusOr<std::vector<Condition>> Run() {
     std::vector<Condition> conditions;
@@ -141,6 +143,15 @@ class WhereParser {
                            "expected a value (a number, quoted text, true or false), found " +
                                (text.empty() ? first.Shown() : text));
     }
+    const Column* const column = FindColumn(columns_, AsciiLower(condition->column));
+    const Comparison how = condition->comparison;
+    if (column != nullptr && format::IsCharacterType(column->type) && how != Comparison::kEqual &&
+        how != Comparison::kNotEqual && how != Comparison::kIn) {
+      return tokens_.Error(ErrorReason::kInvalidRequest,
+                           first,
+                           "`" + column->name + "` is text, in which 9 comes after 10; write '" +
+                               text + "' for that order, or list the values with IN");
+    }
     condition->values.emplace_back(digits);
     return absl::OkStatus();
   }
@@ -157,15 +168,17 @@ class WhereParser {
   }
 
   TokenStream& tokens_;
+  const std::vector<Column>& columns_;
 };
 
 }  // namespace
 
-absl::StatusOr<std::vector<Condition>> ParseWhere(std::string_view text) {
+absl::StatusOr<std::vector<Condition>> ParseWhere(std::string_view text,
+                                                  const std::vector<Column>& columns) {
   absl::StatusOr<std::vector<Token>> tokens = ddl::Tokenize(text);
   if (!tokens.ok()) return AsUsage(Annotate(tokens.status(), "--where"));
   TokenStream stream(text, *std::move(tokens));
-  absl::StatusOr<std::vector<Condition>> conditions = WhereParser(stream).Run();
+  absl::StatusOr<std::vector<Condition>> conditions = WhereParser(stream, columns).Run();
   if (!conditions.ok()) return AsUsage(Annotate(conditions.status(), "--where"));
   return conditions;
 }

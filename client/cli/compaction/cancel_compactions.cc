@@ -46,9 +46,11 @@ absl::Status AddUnfinished(Run& run, const Targets& targets, std::vector<int64_t
 
 absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  if (run.global().limit > 0) return UsageError(kLimitChoosesNothing);
   const bool dry_run = run.global().dry_run;
   std::vector<int64_t> ids;
   std::set<int64_t> named;
+  int code = kDone;
   for (const std::string& target : options.targets) {
     if (const std::optional<int64_t> id = ParseInt64(target)) {
       if (!options.where.empty())
@@ -58,11 +60,11 @@ absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
     }
     SKEP_ASSIGN_OR_RETURN(const Targets targets, FindTargets(run, target, options.where));
     SKEP_RETURN_IF_ERROR(AddUnfinished(run, targets, &ids));
+    if (targets.code != kDone) code = targets.code;
   }
   if (ids.empty()) run.Say("no such compaction is queued or running");
   std::vector<v1::Compaction> compactions;
   std::string text;
-  int code = kDone;
   for (const int64_t id : ids) {
     const auto answer = dry_run ? CallWithId<v1::GetCompactionRequest>(run, id)
                                 : CallWithId<v1::CancelCompactionRequest>(run, id);

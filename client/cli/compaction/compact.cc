@@ -254,8 +254,11 @@ class Compaction {
       line =
           id + " of " + where + " is " + LowerWords(EnumWord(queued.reply().state())) + " already";
       if (!queued.is_own()) {
-        line += ", a " + LowerWords(EnumWord(queued.last().type())) + " one: a " + type +
-                " one can be requested when it has ended";
+        line += ", a " + LowerWords(EnumWord(queued.last().type())) +
+                " one; cancel it, or ask again when it has ended";
+      } else if (!options_.pool.empty() && queued.reply().state() != kReady) {
+        const std::string& pool = queued.last().pool();
+        line += ", in pool " + (pool.empty() ? "default" : pool) + "; to move it, cancel it first";
       }
       if (queued.reply().state() == kReady) line += ", and nothing was written since";
     }
@@ -373,6 +376,8 @@ class Compaction {
     std::string words = targets_.words + (options_.due ? " --due" : "");
     if (!options_.type.empty()) words += " --type " + AsciiLower(options_.type);
     if (options_.buckets > 0) words += " --buckets " + std::to_string(options_.buckets);
+    if (!options_.order_by.empty()) words += " --order-by " + ShellWord(options_.order_by);
+    if (!options_.pool.empty()) words += " --pool " + ShellWord(options_.pool);
     words += " --wait; to check: skepctl show compactions";
     if (targets_.names_table) words += " " + ShellWord(targets_.tables[0].name, targets_.partition);
     return "To wait again: skepctl compact " + words;
@@ -395,17 +400,18 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
   const std::string type = AsciiLower(options.type);
   if (type.empty() && !options.due)
     return UsageError("give --type major, minor or rebalance, or --due", {{"field", "type"}});
+  if (run.global().limit > 0) return UsageError(kLimitChoosesNothing);
+  if (run.global().output != Output::kName) SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   if (options.buckets > 0 && (type != "rebalance" || options.buckets > acid::kMaxBuckets)) {
     return UsageError(
         "--buckets needs --type rebalance and is at most " + std::to_string(acid::kMaxBuckets),
         {{"field", "buckets"}});
   }
   SKEP_ASSIGN_OR_RETURN(Targets targets, FindTargets(run, options.resource, options.where));
-  if (options.due && targets.names_table && !IsTransactional(targets.tables[0].kind))
-    return MakeError(ErrorReason::kTableNotTransactional, targets.words + " is not transactional");
   SKEP_ASSIGN_OR_RETURN(const auto batches,
                         (options.due ? DueBatches : AllBatches)(run, targets, type));
   if (batches.empty()) {
+    SKEP_RETURN_IF_ERROR(targets.CheckTransactional());
     const std::string none = targets.words + (options.due ? " has nothing due"
                                               : targets.conditions.empty()
                                                   ? " has no partitions"

@@ -163,6 +163,7 @@ absl::StatusOr<int> RunCommand(Run& run, const ExplainCompaction& options) {
   *request.mutable_table() = ProtoName(targets.tables[0].name);
   request.set_partition(targets.partition);
   SKEP_ASSIGN_OR_RETURN(const auto all, run.Call(request));
+  if (all.entries().empty()) SKEP_RETURN_IF_ERROR(targets.CheckTransactional());
   v1::ExplainCompactionResponse reply;
   for (const auto& entry : all.entries()) {
     SKEP_ASSIGN_OR_RETURN(const bool has, targets.Has(targets.tables[0], entry.partition()));

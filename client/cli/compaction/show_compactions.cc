@@ -5,6 +5,7 @@
 #include "client/cli/catalog/filter_check.h"
 #include "client/cli/commands.h"
 #include "client/cli/compaction/compaction_text.h"
+#include "client/cli/compaction/targets.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/hive_output.h"
 #include "client/cli/output/print.h"
@@ -140,11 +141,17 @@ absl::StatusOr<v1::ListCompactionsResponse> ListCompactions(Run& run,
     if (!resource.table.empty()) *request.mutable_table() = ProtoName(resource.name());
     request.set_partition(resource.partition);
   }
+  // Only some of the partition columns may have values. An unknown table is reported later.
+  Targets targets;
+  if (!resource.partition.empty())
+    targets = FindTargets(run, options.resource, "").value_or(Targets());
+  const bool is_partial = targets.names_table && targets.partition.empty();
+  if (is_partial) request.clear_partition();
   for (const std::string& name : options.states) {
     SKEP_ASSIGN_OR_RETURN(const v1::CompactionState state, ParseState(name));
     request.add_states(state);
   }
-  const bool filtered = !options.type.empty() || !options.pool.empty() ||
+  const bool filtered = is_partial || !options.type.empty() || !options.pool.empty() ||
                         (!resource.database.empty() && resource.table.empty());
   const int64_t limit = run.global().limit;
   SKEP_ASSIGN_OR_RETURN(auto reply, run.List(request, filtered ? 0 : limit));
@@ -152,6 +159,8 @@ absl::StatusOr<v1::ListCompactionsResponse> ListCompactions(Run& run,
   v1::ListCompactionsResponse kept;
   for (const v1::Compaction& compaction : reply.compactions()) {
     if (limit != 0 && kept.compactions_size() == limit) break;
+    if (is_partial && !targets.Has(targets.tables[0], compaction.partition()).value_or(false))
+      continue;
     if (Matches(compaction, resource, options)) *kept.add_compactions() = compaction;
   }
   return kept;

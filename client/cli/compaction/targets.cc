@@ -1,6 +1,7 @@
 #include "client/cli/compaction/targets.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "client/catalog/warehouse_layout.h"
 #include "client/cli/arguments/resource.h"
@@ -44,6 +45,16 @@ absl::StatusOr<std::vector<TableRow>> TablesMatching(Run& run, const std::string
                        "'; give DB, DB.TABLE or a pattern such as 'DB.*'");
 }
 
+// Whether the values suit the types of the table's partition columns.
+absl::Status CheckConditions(const TableRow& table,
+                             const std::string& where,
+                             const std::vector<client::Condition>& conditions) {
+  const std::vector<Column>& keys = table.schema.partition_columns;
+  SKEP_RETURN_IF_ERROR(ParseWhere(where, keys).status());
+  SKEP_ASSIGN_OR_RETURN(const auto predicate, client::PredicateOf(conditions));
+  return predicate ? format::BoundPredicate::Bind(*predicate, keys).status() : absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Targets> FindTargets(Run& run, const std::string& target, const std::string& where) {
@@ -77,15 +88,25 @@ absl::StatusOr<Targets> FindTargets(Run& run, const std::string& target, const s
                      Printable(names + " has no partition column " + condition.column) +
                          "; compactions are chosen by partition, not by row");
   }
+  for (TableRow& table : std::exchange(targets.tables, {})) {
+    const absl::Status fits = CheckConditions(table, where, targets.conditions);
+    SKEP_RETURN_IF_ERROR(targets.PassOver(run, table.name, fits));
+    if (fits.ok()) targets.tables.push_back(std::move(table));
+  }
   return targets;
+}
+
+absl::Status Targets::CheckTransactional() const {
+  if (!names_table || IsTransactional(tables[0].kind)) return absl::OkStatus();
+  return MakeError(ErrorReason::kTableNotTransactional,
+                   tables[0].name.ToString() + " is not transactional, so it is not compacted");
 }
 
 absl::StatusOr<bool> Targets::Has(const TableRow& table, const std::string& name) const {
   if (conditions.empty() || name == partition) return true;
   SKEP_ASSIGN_OR_RETURN(const auto values,
                         table::PartitionValuesOf(name, table.schema.partition_columns));
-  const absl::StatusOr<bool> matches = client::PartitionMayMatch(values, conditions);
-  return matches.ok() ? matches : Annotate(matches.status(), table.name.ToString());
+  return client::PartitionMayMatch(values, conditions);
 }
 
 absl::Status Targets::PassOver(Run& run, const TableName& table, const absl::Status& status) {

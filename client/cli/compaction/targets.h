@@ -12,6 +12,9 @@
 
 namespace skep::cli {
 
+inline constexpr char kLimitChoosesNothing[] =
+    "--limit only shortens a listing; choose partitions by their values, or with --where";
+
 struct Targets {
   // The one that was named, or else the transactional ones that match and that the user may read.
   // Those that lack a partition column of `conditions` are left out.
@@ -22,6 +25,7 @@ struct Targets {
   std::string words;      // for a command line
   int code = kDone;       // of the last error that was passed over
 
+  absl::Status CheckTransactional() const;  // the table that was named
   absl::StatusOr<bool> Has(const TableRow& table, const std::string& name) const;
   // Prints the error of one table among many, so that the others go on. Returns any other error.
   absl::Status PassOver(Run& run, const TableName& table, const absl::Status& status);

@@ -82,9 +82,10 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
-  if (options.row_ids) {
+  if (options.row_ids || !rows.where.empty()) {
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, txn->core()->GetTable(resource.name()));
-    if (!HasRowIds(table.kind)) {
+    SKEP_RETURN_IF_ERROR(ParseWhere(options.where, AllColumns(table.schema)).status());
+    if (options.row_ids && !HasRowIds(table.kind)) {
       return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
     }
   }

@@ -50,6 +50,8 @@ absl::StatusOr<RowOrder> ParseRowOrder(std::string_view text, const std::vector<
     std::string_view name = TakeOrderToken(text);
     if (name.size() > 1 && name.starts_with('`')) name = name.substr(1, name.size() - 2);
     const Column* const column = FindColumn(columns, AsciiLower(name));
+    if (name == ")" || (AsciiEqualsIgnoreCase(name, "zorder") && TryOrderWords(text, "(")))
+      return BadOrder("zorder must enclose the whole list of columns, as in \"zorder(a, b)\"");
     if (column == nullptr) {
       return BadOrder("`" + Printable(name) +
                       "` is not a data column of the table; leave out expressions and partition "

@@ -1,6 +1,7 @@
 """Compacting, explaining and cancelling by database, pattern, partial partition and condition."""
 
 import json
+import shlex
 import subprocess
 
 from tests.support.daemon.replica_case import ReplicaCase
@@ -41,6 +42,34 @@ class TargetTest(DaemonTest):
 
 class WithoutWorkers(TargetTest):
     daemon_options = ("--compactor.workers", "0")
+
+    def test_a_condition_that_does_not_suit_a_table_passes_over_it(self):
+        self.sql(f"""USE {self.db}; CREATE TABLE texts (k int) PARTITIONED BY (m string); INSERT INTO texts VALUES (1, '9'), (2, '10');
+                     CREATE TABLE days (k int) PARTITIONED BY (m date); INSERT INTO days VALUES (1, '2026-01-01')""")
+        self.table("numbers", 1, (1, 9), (1, 10))
+        done = self.try_ctl("compact", self.db, "--where", "m >= 10", "--type", "major", "--json")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertRegex(done.stderr, "(?s)days.*not a valid date.*texts.*write '10'")
+        self.assertEqual([one["partition"] for one in json.loads(done.stdout)["compactions"]], ["y=1/m=10"])
+        self.assertEqual(len(self.json("show", "compactions", f"{self.db}.numbers/m=10")["compactions"]), 1)
+        self.assertEqual(self.ctl("show", "compactions", f"{self.db}.numbers/m=9", "-o", "jsonl"), "")
+        self.fails("write '10'", "read", f"{self.db}.texts", "--where", "m BETWEEN '1' AND 10")
+        self.assertEqual(self.ctl("read", f"{self.db}.texts", "--where", "m IN (9) AND k < 2", "-o", "csv"), "k,m\n1,9\n")
+        self.assertEqual(self.queued(f"{self.db}.texts", "--where", "m >= '10'", "--type", "major"), ["texts/m=10", "texts/m=9"])
+
+    def test_what_would_be_ignored_is_refused(self):
+        table = self.table("t", 2)
+        self.fails("--limit only", "compact", table, "--type", "major", "--limit", "1")
+        self.fails("--limit only", "cancel", "compaction", table, "--limit", "1")
+        self.fails("csv", "compact", table, "--type", "major", "-o", "csv")
+        self.sql(f"CREATE EXTERNAL TABLE {self.db}.x (k int) PARTITIONED BY (p int); INSERT INTO {self.db}.x VALUES (1, 1)")
+        self.fails("not transactional", "compact", f"{self.db}.x", "--type", "major")
+        self.fails("not transactional", "explain", "compaction", f"{self.db}.x")
+        options = "--type rebalance --order-by 'k DESC' --pool big --wait"
+        self.fails(options, "compact", table, *shlex.split(options))
+        self.ctl("cancel", "compaction", table)
+        self.ctl("compact", table, "--type", "major", "--pool", "big")
+        self.assertIn("in pool big; to move it", self.ctl("compact", table, "--type", "major", "--pool", "default"))
 
     def test_each_form_of_target_selects_the_same_for_all_commands(self):
         orders = self.table("orders", 2, (2025, 1), (2025, 10), (2026, 1), ("NULL", 2))
@@ -196,6 +225,8 @@ class WithInitiator(TargetTest):
 
     def test_a_database_turns_automatic_compaction_off_and_on(self):
         self.fails(f"for {self.db}; it takes true or false", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'yes')")
+        self.fails("other letter case", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'true', 'NO_AUTO_COMPACTION' = 'false')")
+        self.sql(f"ALTER DATABASE {self.db} SET DBPROPERTIES ('NO_AUTO_COMPACTION' = 'false')")
         self.set_off("TRUE")
         table = self.table("t", 12, (1, 1))
         self.table("u", 12)

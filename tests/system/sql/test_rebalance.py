@@ -58,7 +58,7 @@ class OrderedRebalance(SqlTest):
         for message, order in (("`x` is not a data column", "x"), ("`p` is not a data column", "p"), ("nested type", "k, l"),
                                ('unexpected "+"', "k + 1"), ('unexpected "NULLS"', "k NULLS"), ("not a data column", "`k"),
                                ("not a data column", "k,"), ("zorder takes a list", "zorder(k"), ('unexpected ","', "zorder(k), k"),
-                               ("at most 15", f"zorder({', '.join('k' * 16)})")):
+                               ("whole list", "k, zorder(k)"), ("at most 15", f"zorder({', '.join('k' * 16)})")):
             self.fails(message, "compact", f"{self.database}.t", "--type=rebalance", "--order-by", order)
         self.refused("only a rebalance takes an order", "ALTER TABLE t COMPACT 'major' ORDER BY k")
         self.assertEqual(self.ctl("show", "compactions", f"{self.database}.t", "-o", "jsonl"), "")
