@@ -39,7 +39,7 @@ COMMANDS = """status; show transactions; show locks; show compactions; show tabl
     drop table default.pay --purge --yes; add partition default.pay/p=2; alter table default.pay --add-columns 'n int';
     rename table default.pay default.mine; register table default.mine warehouse; import warehouse; export default.pay out;
     iceberg sync default.pay --to default.copy; move table default.pay warehouse/mine; replicate default.pay --to {endpoint};
-    failback default.pay --to {endpoint}; promote default.pay --yes; backup; handover"""
+    failback default.pay --to {endpoint}; promote default.pay --yes; backup; reload; handover"""
 # These work on files that their user may open.
 OFFLINE = {"read-splits", "dump", "orc", "check", "compact-dir", "upgrade-check", "token", "convert-config", "completion", "man"}
 
