@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "client/session/check_text.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
 #include "proto/wire/base_wire.h"
@@ -42,6 +43,20 @@ absl::StatusOr<bool> CreateUnlessSame(Session& session, const TableSpec& spec) {
     if (session.impl().clock().MonoNow() >= until) return status;
     session.impl().Sleep(kPause);
   }
+}
+
+absl::Status CreateDatabase(Session& session,
+                            const std::string& name,
+                            const std::string& comment,
+                            const Properties& properties) {
+  SKEP_RETURN_IF_ERROR(CheckText("the comment", comment));
+  v1::CreateDatabaseRequest request;
+  SKEP_ASSIGN_OR_RETURN(*request.mutable_name(), MakeDatabaseName(name));
+  request.set_comment(comment);
+  SKEP_RETURN_IF_ERROR(AddProperties(properties, request.mutable_properties()));
+  SKEP_ASSIGN_OR_RETURN(const auto answer, session.impl().Call(std::move(request)));
+  if (answer.created()) return absl::OkStatus();
+  return MakeError(ErrorReason::kAlreadyExists, "database " + name + " exists", {{"name", name}});
 }
 
 absl::Status ChangeDatabase(Session& session,

@@ -20,6 +20,12 @@ absl::Status CreateTableAtCommit(Session& session, const TableSpec& spec, TxnId 
 // Returns false if somebody else has just created the table, with the same columns.
 absl::StatusOr<bool> CreateUnlessSame(Session& session, const TableSpec& spec);
 
+// Errors: kAlreadyExists.
+absl::Status CreateDatabase(Session& session,
+                            const std::string& name,
+                            const std::string& comment,
+                            const Properties& properties);
+
 // Adds the properties, and sets the owner unless that is empty.
 absl::Status ChangeDatabase(Session& session,
                             const std::string& name,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/session/check_text.h"
+#include "client/session/definitions.h"
 #include "client/session/partition_storage.h"
 #include "client/session/registration.h"
 #include "client/session/session_impl.h"
@@ -151,13 +152,7 @@ absl::Status Session::RenameTable(const TableName& from,
 }
 
 absl::Status Session::CreateDatabase(const std::string& name, const std::string& comment) {
-  SKEP_RETURN_IF_ERROR(CheckText("the comment", comment));
-  v1::CreateDatabaseRequest request;
-  SKEP_ASSIGN_OR_RETURN(*request.mutable_name(), MakeDatabaseName(name));
-  request.set_comment(comment);
-  SKEP_ASSIGN_OR_RETURN(const auto answer, impl_->Call(std::move(request)));
-  if (answer.created()) return absl::OkStatus();
-  return MakeError(ErrorReason::kAlreadyExists, "database " + name + " exists", {{"name", name}});
+  return client::CreateDatabase(*this, name, comment, {});
 }
 
 absl::Status Session::DropDatabase(const std::string& name) {

@@ -28,10 +28,8 @@ absl::Status CreateDatabase(Context& context) {
   if (parser.Try("WITH DBPROPERTIES"))
     parser.Check(ddl::TakeProperties(parser.tokens(), &properties));
   SKEP_RETURN_IF_ERROR(parser.Finish());
-  absl::Status status = context.session().CreateDatabase(name, comment);
+  const absl::Status status = client::CreateDatabase(context.session(), name, comment, properties);
   if (if_not_exists && ReasonOf(status) == ErrorReason::kAlreadyExists) return absl::OkStatus();
-  if (status.ok() && !properties.empty())
-    status = client::ChangeDatabase(context.session(), name, properties);
   context.message = "created the database " + name;
   return context.At(offset, status);
 }
