@@ -76,7 +76,7 @@ absl::Status CheckNewDefinition(const State::Impl& s,
       const TableRow altered,
       WithProperties(
           table, alteration.properties, alteration.unset_properties, PropertyWriter::kCommit));
-  SKEP_RETURN_IF_ERROR(CheckOrderHolds(table, altered));
+  SKEP_RETURN_IF_ERROR(CheckLayoutHolds(table, altered));
   if (alteration.columns.empty()) return absl::OkStatus();
   if (const auto changed = s.matching_changes.find(table.id);
       changed != s.matching_changes.end() && changed->second > txn.snapshot_seq)

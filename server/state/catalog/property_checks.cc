@@ -103,13 +103,18 @@ bool ChangesBucketHash(const TableRow& table, const Properties& properties) {
   const auto is_murmur = [](const Properties& of) {
     return PropertyIgnoreCase(of, kBucketingVersionProperty) == "2";
   };
-  return table.schema.bucketing.bucketed() && IsTransactional(table.kind) &&
-         is_murmur(properties) != is_murmur(table.properties);
+  return table.schema.bucketing.bucketed() && is_murmur(properties) != is_murmur(table.properties);
 }
 
-// Engines rely on an order only within buckets. A table that Hive has marked as sorted may be told
-// its columns.
-absl::Status CheckOrderHolds(const TableRow& table, const TableRow& changed) {
+absl::Status CheckLayoutHolds(const TableRow& table, const TableRow& changed) {
+  if (!IsTransactional(table.kind) && ChangesBucketHash(table, changed.properties)) {
+    return TableMayNot(table.name,
+                       "change bucketing_version of",
+                       "its files would be misread; make it NOT CLUSTERED first, or if they have "
+                       "that version, create another external table over them");
+  }
+  // Engines rely on an order only within buckets. A table that Hive has marked as sorted may be
+  // told its columns.
   const Bucketing& buckets = table.schema.bucketing;
   const bool lacks_columns =
       IsSorted(table.properties) && PropertyIgnoreCase(table.properties, kSortedByProperty).empty();

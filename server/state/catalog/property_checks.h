@@ -14,12 +14,12 @@ namespace skep::state {
 // kOperationNotAllowed for EXTERNAL=TRUE.
 absl::Status CheckNewManaged(const TableName& name, const Properties& properties);
 
-// Whether a transactional table would have another hash function with these properties.
+// Whether the table would have another hash function with these properties.
 bool ChangesBucketHash(const TableRow& table, const Properties& properties);
 
 // For a change that has not looked at the files. Errors: kOperationNotAllowed if `changed` claims
-// an order that they may lack.
-absl::Status CheckOrderHolds(const TableRow& table, const TableRow& changed);
+// an order that they may lack, or another hash function for an external table.
+absl::Status CheckLayoutHolds(const TableRow& table, const TableRow& changed);
 
 // `table` after a change of its properties. `buckets_checked` says that its rows lie in the buckets
 // of the new ones. Errors: kInvalidRequest for a bad value or too many bytes; kOperationNotAllowed

@@ -219,13 +219,13 @@ absl::StatusOr<TableInfo> Catalog::UpdateTable(const TableName& name,
                                        command.unset_properties,
                                        command.writer(),
                                        command.buckets_checked));
-  if (!command.definition) SKEP_RETURN_IF_ERROR(CheckOrderHolds(*found, table));
   const TableUpdate& update = command.update;
   if (command.definition || command.inherited || update.rewrite ||
       !update.add_constraints.empty() || !update.drop_constraints.empty())
     SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(*found, "alter"));
   SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
-  if (command.definition) SKEP_RETURN_IF_ERROR(Redefine(*impl_, *command.definition, table));
+  SKEP_RETURN_IF_ERROR(command.definition ? Redefine(*impl_, *command.definition, table)
+                                          : CheckLayoutHolds(*found, table));
   SKEP_RETURN_IF_ERROR(CheckNamedPartitions(registry, table, command));
   std::vector<std::string> notes = ApplyDefinitionRules(found, table, {command.inherited});
   PartWriteIdsIfMarked(*impl_, *found, table, unit);

@@ -194,8 +194,10 @@ class Kinds(DaemonTest):
     def test_original_files_keep_their_bucketing_version(self):
         source = self.new_name()
         self.ctl("sql", f"CREATE DATABASE IF NOT EXISTS d; CREATE EXTERNAL TABLE {source} (k int) CLUSTERED BY (k) INTO 4 BUCKETS STORED AS ORC; "
-                        f"INSERT INTO {source} VALUES (1), (2), (3), (4), (5), (6); "
-                        f"ALTER TABLE {source} SET TBLPROPERTIES ('EXTERNAL'='FALSE', 'transactional'='true')")
+                        f"INSERT INTO {source} VALUES (1), (2), (3), (4), (5), (6)")
+        self.fails("NOT CLUSTERED first", "set", "properties", source, "bucketing_version=1")
+        self.ctl("set", "properties", source, "bucketing_version=2", "other=1")
+        self.ctl("sql", f"ALTER TABLE {source} SET TBLPROPERTIES ('EXTERNAL'='FALSE', 'transactional'='true')")
         self.fails("copy the rows", "set", "properties", source, "bucketing_version=1")
 
     def test_a_value_that_outgrew_its_column_is_never_cut(self):
