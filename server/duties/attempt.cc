@@ -111,7 +111,8 @@ absl::Status Worker::Attempt::Progress(const CompactionBytes& bytes) {
 void Worker::Attempt::Spend(int64_t bytes, int64_t least) {
   using std::chrono::milliseconds;
   const auto goes_on = [this] { return !worker_.pacer_.stopping() && watch_->Beat({}).ok(); };
-  if ((unpaid_ += bytes) < least || !goes_on()) return;
+  unpaid_ += bytes;
+  if (unpaid_ < least || !goes_on()) return;
   const int64_t due = unpaid_.exchange(0);
   if (due == 0) return;  // another thread is paying
   std::promise<milliseconds> promise;

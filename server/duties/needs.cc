@@ -50,7 +50,7 @@ NeedEstimator::NeedEstimator(const state::State& state,
                              InitiatorRules rules)
     : state_(state),
       view_(view),
-      rules_(std::move(rules)),
+      rules_(rules),
       visibility_(VisibilityOf(view.table, view.txns)),
       damaged_(state.files().DamagedPartitions(view.table.id)),
       thresholds_(compact::ThresholdsOf(view.table.properties, rules_.thresholds)

@@ -127,6 +127,11 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
   request.__set_workerId(worker_);
   request.__set_workerVersion(config_.version);  // any other version raises a warning in Hive
   if (!command.pool.empty() && command.pool != "default") request.__set_poolName(command.pool);
+  return ClaimFirstRunnable(request);
+}
+
+MetastoreQueue::ClaimResult MetastoreQueue::ClaimFirstRunnable(
+    const hive::FindNextCompactRequest& request) {
   const Timestamp now = clock_.Now();
   const bool is_closed = pools_.NextStart(pool_, now) > now;
   const int64_t manual = FindManualRequest();
@@ -147,19 +152,22 @@ MetastoreQueue::ClaimResult MetastoreQueue::ClaimNext(const state::ClaimCompacti
     if (claimed.ok() && !claimed->has_value()) continue;
     if (claimed.ok() && can_wait) (*claimed)->budget = pools_.BudgetOf(pool_);
     if (claimed.ok() || absl::IsUnavailable(claimed.status())) return claimed;
-    const ErrorReason reason = ReasonOf(claimed.status());
-    const bool refused =
-        reason == ErrorReason::kNotSupported || reason == ErrorReason::kNoSuchTable;
-    const std::string message = MessageOf(claimed.status());
-    Log(refused ? LogLevel::kInfo : LogLevel::kWarn,
-        refused ? "compaction.refused" : "compaction.failed",
-        {{"compaction_id", info->id},
-         {"table", ObjectName({info->dbname, info->tablename}, info->partitionname)},
-         {"reason", message}});
-    SKEP_RETURN_IF_ERROR(
-        Finish(refused ? CompactionState::kRefused : CompactionState::kFailed, message, false));
+    SKEP_RETURN_IF_ERROR(GiveUp(claimed.status()));
   }
   return std::nullopt;
+}
+
+absl::Status MetastoreQueue::GiveUp(const absl::Status& why) {
+  const ErrorReason reason = ReasonOf(why);
+  const bool refused = reason == ErrorReason::kNotSupported || reason == ErrorReason::kNoSuchTable;
+  const auto& info = held_->info;
+  Log(refused ? LogLevel::kInfo : LogLevel::kWarn,
+      refused ? "compaction.refused" : "compaction.failed",
+      {{"compaction_id", info.id},
+       {"table", ObjectName({info.dbname, info.tablename}, info.partitionname)},
+       {"reason", MessageOf(why)}});
+  return Finish(
+      refused ? CompactionState::kRefused : CompactionState::kFailed, MessageOf(why), false);
 }
 
 // The oldest one that is queued in a pool with limits, or 0. After an error, a later call finds it.

@@ -41,6 +41,8 @@ class MetastoreQueue final : public state::WorkerQueue {
   };
 
   ClaimResult ClaimNext(const state::ClaimCompaction& command);
+  ClaimResult ClaimFirstRunnable(const hive::FindNextCompactRequest& request);
+  absl::Status GiveUp(const absl::Status& why);  // the request that is held
   int64_t FindManualRequest();
   absl::StatusOr<bool> HeldCanWait();
   absl::Status Recover();

@@ -120,6 +120,17 @@ void ReloadPools(const CommandLine& line, state::Pools& pools) {
   Log(LogLevel::kInfo, "config.reloaded");
 }
 
+void StopAll(std::deque<duties::Worker>& workers,
+             std::deque<PeriodicService>& services,
+             std::chrono::milliseconds timeout) {
+  absl::BlockingCounter running(static_cast<int>(workers.size() + services.size()));
+  const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);
+  for (duties::Worker& one : workers) one.Stop(stopped);
+  for (PeriodicService& service : services) service.pacer.Stop(stopped);
+  Log(LogLevel::kInfo, "worker.stopping");
+  StopOrExit(timeout, [&running] { running.Wait(); });
+}
+
 }  // namespace
 
 ExitCode RunMetastoreProcess(const Settings& settings,
@@ -173,12 +184,7 @@ ExitCode RunMetastoreProcess(const Settings& settings,
   if (options.cleaner) services.emplace_back("cleaner", settings.cleaner.interval, clock, cleaner);
   ServeUntilStopped(connection.uris, [&] { ReloadPools(line, pools); });
 
-  absl::BlockingCounter running(count + static_cast<int>(services.size()));
-  const auto stopped = std::bind_front(&absl::BlockingCounter::DecrementCount, &running);
-  for (duties::Worker& one : workers) one.Stop(stopped);
-  for (PeriodicService& service : services) service.pacer.Stop(stopped);
-  Log(LogLevel::kInfo, "worker.stopping");
-  StopOrExit(settings.server.drain_timeout, [&running] { running.Wait(); });
+  StopAll(workers, services, settings.server.drain_timeout);
   for (ThreadExecutor& executor : executors) executor.Stop();
   for (PeriodicService& service : services) service.executor.Stop();
   Log(LogLevel::kInfo, "worker.stopped");
