@@ -41,8 +41,9 @@ sql::Engine& SharedEngine() {
 
 absl::Status RunRelation(const sql::Translator& translator, const sql::Relation& relation) {
   SKEP_ASSIGN_OR_RETURN(const sql::Plan plan, translator.MakePlan(relation));
-  absl::Status status = SharedEngine().Run(
-      plan, [&](const sql::Chunk& chunk) { return sql::ToBatch(chunk, plan.columns).status(); });
+  absl::Status status = SharedEngine().Run(plan, [&](const sql::Chunk& chunk) -> sql::ChunkAction {
+    return [converted = sql::ToBatch(chunk, plan.columns).status()] { return converted; };
+  });
   if (ReasonOf(status) == ErrorReason::kValueOutOfRange ||
       MessageOf(status).find("syntax error") == std::string::npos)
     return status;
