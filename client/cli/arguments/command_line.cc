@@ -113,7 +113,7 @@ void GroupCommands(CLI::App& app) {
       {"Databases, tables and partitions", "create alter rename set add drop"},
       {"Bringing in and moving tables",
        "register import export upgrade-check iceberg move replicate promote failback"},
-      {"Administration", "backup handover token convert-config completion man"}};
+      {"Administration", "backup reload handover token convert-config completion man"}};
   for (const auto& [heading, names] : kGroups) {
     for (const std::string_view name : SplitText(names, ' '))
       app.get_subcommand(std::string(name))->group(heading);

@@ -144,13 +144,11 @@ class WhereParser {
                                (text.empty() ? first.Shown() : text));
     }
     const Column* const column = FindColumn(columns_, AsciiLower(condition->column));
-    const Comparison how = condition->comparison;
-    if (column != nullptr && format::IsCharacterType(column->type) && how != Comparison::kEqual &&
-        how != Comparison::kNotEqual && how != Comparison::kIn) {
+    if (column != nullptr && format::IsCharacterType(column->type)) {
+      const std::string why = "` is text, in which 9 is not 09 and comes after 10; write '";
       return tokens_.Error(ErrorReason::kInvalidRequest,
                            first,
-                           "`" + column->name + "` is text, in which 9 comes after 10; write '" +
-                               text + "' for that order, or list the values with IN");
+                           "`" + column->name + why + text + "' to compare it so");
     }
     condition->values.emplace_back(digits);
     return absl::OkStatus();

@@ -1,4 +1,4 @@
-#include <set>
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -42,26 +42,31 @@ absl::Status AddUnfinished(Run& run, const Targets& targets, std::vector<int64_t
   return absl::OkStatus();
 }
 
-}  // namespace
-
-absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
-  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+// Returns the exit code for the tables that were passed over.
+absl::StatusOr<int> FindIds(Run& run, const CancelCompactions& options, std::vector<int64_t>* ids) {
   if (run.global().limit > 0) return UsageError(kLimitChoosesNothing);
-  const bool dry_run = run.global().dry_run;
-  std::vector<int64_t> ids;
-  std::set<int64_t> named;
   int code = kDone;
   for (const std::string& target : options.targets) {
     if (const std::optional<int64_t> id = ParseInt64(target)) {
       if (!options.where.empty())
         return UsageError("--where takes a table or a database, not an id");
-      named.insert(ids.emplace_back(*id));
+      ids->push_back(*id);
       continue;
     }
     SKEP_ASSIGN_OR_RETURN(const Targets targets, FindTargets(run, target, options.where));
-    SKEP_RETURN_IF_ERROR(AddUnfinished(run, targets, &ids));
+    SKEP_RETURN_IF_ERROR(AddUnfinished(run, targets, ids));
     if (targets.code != kDone) code = targets.code;
   }
+  return code;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  const bool dry_run = run.global().dry_run;
+  std::vector<int64_t> ids;
+  SKEP_ASSIGN_OR_RETURN(int code, FindIds(run, options, &ids));
   if (ids.empty()) run.Say("no such compaction is queued or running");
   std::vector<v1::Compaction> compactions;
   std::string text;
@@ -70,7 +75,8 @@ absl::StatusOr<int> RunCommand(Run& run, const CancelCompactions& options) {
                                 : CallWithId<v1::CancelCompactionRequest>(run, id);
     if (!answer.ok()) {
       const int failure = ExitCodeOf(answer.status());
-      if (!named.contains(id) && (failure == kConflict || failure == kNotFound)) continue;  // ended
+      const bool is_named = std::ranges::count(options.targets, id, ParseInt64) > 0;
+      if (!is_named && (failure == kConflict || failure == kNotFound)) continue;  // ended
       run.PrintError(fmt::format("cancel compaction {}", id), answer.status());
       code = failure;
       if (failure == kUnavailable) break;

@@ -55,6 +55,27 @@ absl::Status CheckConditions(const TableRow& table,
   return predicate ? format::BoundPredicate::Bind(*predicate, keys).status() : absl::OkStatus();
 }
 
+absl::Status KeepSuitableTables(Run& run,
+                                const std::string& names,
+                                const std::string& where,
+                                Targets& targets) {
+  for (const client::Condition& condition : targets.conditions) {
+    const size_t lacking = std::erase_if(targets.tables, [&](const TableRow& table) {
+      return FindColumn(table.schema.partition_columns, AsciiLower(condition.column)) == nullptr;
+    });
+    if (lacking == 0 || !targets.tables.empty()) continue;
+    return MakeError(ErrorReason::kInvalidRequest,
+                     Printable(names + " has no partition column " + condition.column) +
+                         "; compactions are chosen by partition, not by row");
+  }
+  for (TableRow& table : std::exchange(targets.tables, {})) {
+    const absl::Status fits = CheckConditions(table, where, targets.conditions);
+    SKEP_RETURN_IF_ERROR(targets.PassOver(run, table.name, fits));
+    if (fits.ok()) targets.tables.push_back(std::move(table));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Targets> FindTargets(Run& run, const std::string& target, const std::string& where) {
@@ -74,25 +95,17 @@ absl::StatusOr<Targets> FindTargets(Run& run, const std::string& target, const s
     SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableArgument(names));
     SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(client::RequestForTable(name)));
     SKEP_ASSIGN_OR_RETURN(targets.tables.emplace_back(), wire::FromProto(reply.table()));
-    if (where.empty() && spec.values.size() == targets.tables[0].schema.partition_columns.size())
+    const auto is_key = [](const auto& value, const Column& key) {
+      const auto& [column, unused] = value;
+      return AsciiEqualsIgnoreCase(column, key.name);
+    };
+    if (where.empty() &&
+        std::ranges::equal(spec.values, targets.tables[0].schema.partition_columns, is_key))
       targets.partition = FormatPartition(spec);
   } else {
     SKEP_ASSIGN_OR_RETURN(targets.tables, TablesMatching(run, names));
   }
-  for (const client::Condition& condition : targets.conditions) {
-    const size_t lacking = std::erase_if(targets.tables, [&](const TableRow& table) {
-      return FindColumn(table.schema.partition_columns, AsciiLower(condition.column)) == nullptr;
-    });
-    if (lacking == 0 || !targets.tables.empty()) continue;
-    return MakeError(ErrorReason::kInvalidRequest,
-                     Printable(names + " has no partition column " + condition.column) +
-                         "; compactions are chosen by partition, not by row");
-  }
-  for (TableRow& table : std::exchange(targets.tables, {})) {
-    const absl::Status fits = CheckConditions(table, where, targets.conditions);
-    SKEP_RETURN_IF_ERROR(targets.PassOver(run, table.name, fits));
-    if (fits.ok()) targets.tables.push_back(std::move(table));
-  }
+  SKEP_RETURN_IF_ERROR(KeepSuitableTables(run, names, where, targets));
   return targets;
 }
 

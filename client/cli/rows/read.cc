@@ -51,6 +51,21 @@ absl::Status PrintSplits(Run& run,
   return txn.Commit();
 }
 
+absl::Status CheckOptionsFit(client::TransactionCore& core,
+                             const TableName& name,
+                             const std::optional<HistoryPoint>& as_of,
+                             const Read& options) {
+  SKEP_ASSIGN_OR_RETURN(client::TableInfo table, core.GetTable(name));
+  if (options.row_ids && !HasRowIds(table.kind)) {
+    return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
+  }
+  if (as_of) {
+    SKEP_ASSIGN_OR_RETURN(const client::PastVersion past, core.GetVersion(name, *as_of));
+    table = past.table;
+  }
+  return ParseWhere(options.where, AllColumns(table.schema)).status();
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options) {
@@ -82,13 +97,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Read& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<client::Transaction> txn,
                         session->Begin({.mode = client::TransactionMode::kReadOnly}));
-  if (options.row_ids || !rows.where.empty()) {
-    SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, txn->core()->GetTable(resource.name()));
-    SKEP_RETURN_IF_ERROR(ParseWhere(options.where, AllColumns(table.schema)).status());
-    if (options.row_ids && !HasRowIds(table.kind)) {
-      return UsageError("only the rows of a full-ACID table have ids; leave out --row-ids");
-    }
-  }
+  if (options.row_ids || !rows.where.empty())
+    SKEP_RETURN_IF_ERROR(CheckOptionsFit(*txn->core(), resource.name(), rows.as_of, options));
   if (options.split_bytes > 0) {
     SKEP_RETURN_IF_ERROR(PrintSplits(run, *txn, resource.name(), rows, options.split_bytes));
     return kDone;

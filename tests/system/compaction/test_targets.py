@@ -54,7 +54,9 @@ class WithoutWorkers(TargetTest):
         self.assertEqual(len(self.json("show", "compactions", f"{self.db}.numbers/m=10")["compactions"]), 1)
         self.assertEqual(self.ctl("show", "compactions", f"{self.db}.numbers/m=9", "-o", "jsonl"), "")
         self.fails("write '10'", "read", f"{self.db}.texts", "--where", "m BETWEEN '1' AND 10")
-        self.assertEqual(self.ctl("read", f"{self.db}.texts", "--where", "m IN (9) AND k < 2", "-o", "csv"), "k,m\n1,9\n")
+        self.assertEqual(self.ctl("read", f"{self.db}.texts", "--where", "m IN ('9') AND k < 2", "-o", "csv"), "k,m\n1,9\n")
+        self.sql(f"USE {self.db}; CREATE TABLE old (s string); INSERT INTO old VALUES ('09'); ALTER TABLE old CHANGE s r string; INSERT INTO old VALUES ('9')")
+        self.fails("write '9'", "read", f"{self.db}.old", "--as-of", "1", "--where", "s = 9")
         self.assertEqual(self.queued(f"{self.db}.texts", "--where", "m >= '10'", "--type", "major"), ["texts/m=10", "texts/m=9"])
 
     def test_what_would_be_ignored_is_refused(self):
@@ -82,6 +84,7 @@ class WithoutWorkers(TargetTest):
             ([f"{orders}/y=2025"], [a, b]),
             ([f"{orders}/m=01"], [a, c]),
             ([f"{orders}/y=2025/m=1"], [a]),
+            ([f"{orders}/m=1/y=2025"], [a]),
             ([f"{self.db}/y=__HIVE_DEFAULT_PARTITION__"], [null]),
             ([self.db, "--where", "M > 2"], [b]),
             ([f"{orders}/y=2025", "--where", "m IN (1, 2)"], [a]),
@@ -225,6 +228,7 @@ class WithInitiator(TargetTest):
 
     def test_a_database_turns_automatic_compaction_off_and_on(self):
         self.fails(f"for {self.db}; it takes true or false", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'yes')")
+        self.fails("true or false", "sql", "CREATE DATABASE control WITH DBPROPERTIES ('no_auto_compaction' = 'yes')")
         self.fails("other letter case", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'true', 'NO_AUTO_COMPACTION' = 'false')")
         self.sql(f"ALTER DATABASE {self.db} SET DBPROPERTIES ('NO_AUTO_COMPACTION' = 'false')")
         self.set_off("TRUE")
