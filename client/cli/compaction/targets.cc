@@ -138,8 +138,11 @@ absl::StatusOr<std::vector<v1::CompactionNeed>> Targets::Rank(Run& run) {
     auto reply = run.List(request);
     SKEP_RETURN_IF_ERROR(PassOver(run, table.name, reply.status()));
     if (!reply.ok()) continue;
-    if (reply->incomplete())
-      run.Warn("the server is still recording the files of " + table.name.ToString());
+    if (reply->incomplete()) {
+      run.Warn("the server is still recording the files of " + table.name.ToString() +
+               ", so some partitions may be missing; run this again later");
+      if (code == kDone) code = kProblemsFound;
+    }
     for (v1::CompactionNeed& need : *reply->mutable_needs()) {
       SKEP_ASSIGN_OR_RETURN(const bool has, Has(table, need.partition()));
       if (has) needs.push_back(std::move(need));

@@ -266,5 +266,16 @@ TEST(ExplainCompaction, ShowsTheNumbers) {
             "  last: compaction 7, minor, failed 3m ago: bucket_00000 is damaged\n");
 }
 
+TEST(CompactDue, DoesNotSucceedWhileFilesAreUnrecorded) {
+  for (const bool incomplete : {true, false}) {
+    ToolWorld world;
+    world.server.On<v1::ListCompactionNeedsRequest>([=](const auto&, auto& answer) {
+      answer.set_incomplete(incomplete);
+      return Ok();
+    });
+    EXPECT_EQ(world.Run({"compact", "d.t", "--due"}), incomplete ? kProblemsFound : kDone);
+  }
+}
+
 }  // namespace
 }  // namespace skep::cli
