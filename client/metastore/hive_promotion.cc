@@ -15,6 +15,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/properties/ownership.h"
 
@@ -112,11 +113,12 @@ class HivePromotion {
 
   absl::Status CheckDatabase(bool sets_fences, Obstacles& obstacles) {
     SKEP_ASSIGN_OR_RETURN(const hive::Database database, c_.metastore.GetDatabase(database_));
-    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(database.parameters, "no_auto_compaction"),
+    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(database.parameters, kNoAutoCompactionProperty),
                               "false")) {
       obstacles.Add({database_, "*"},
                     "the database has no_auto_compaction=false, so Hive would go on "
-                    "compacting; set it to true there");
+                    "compacting; set it to true there, and to false in Skep after the promotion, "
+                    "which copies it");
     }
     if (sets_fences) SKEP_RETURN_IF_ERROR(obstacles.AddFixedTypes(c_.metastore, database));
     SKEP_ASSIGN_OR_RETURN(definition_, hive::ToCatalog(WithoutDropGuard(database)));

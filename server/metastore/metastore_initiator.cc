@@ -9,6 +9,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/compaction_properties.h"
 
 namespace skep::metastore {
 namespace {
@@ -123,7 +124,7 @@ absl::Status MetastoreInitiator::Consider(const hive::Table& table,
   request.__set_partitionname(target.partition);
   request.__set_poolname(options_.pool);
   for (const Properties* properties : {&std::as_const(survey.database), &target.table.properties}) {
-    const std::string pool = PropertyIgnoreCase(*properties, "hive.compactor.worker.pool");
+    const std::string pool = PropertyIgnoreCase(*properties, kWorkerPoolProperty);
     if (!pool.empty()) request.__set_poolname(pool);
   }
   // While a request is queued, Hive would refuse a manual one.
