@@ -166,7 +166,7 @@ absl::StatusOr<bool> ChooseEscapes(const TextSample& sample, Reading& reading) {
   // Between tabs, kAll takes quotes for text.
   if (!tabs || !reading.has_quotes)
     trials.push_back(TryDialect(sample, reading, Escapes::kAll, quoting && !tabs));
-  const EscapesEvidence found = EvidenceIn(
+  EscapesEvidence found = EvidenceIn(
       *std::ranges::max_element(trials,
                                 {},
                                 [](const Trial& one) {
@@ -174,8 +174,13 @@ absl::StatusOr<bool> ChooseEscapes(const TextSample& sample, Reading& reading) {
                                 }),
       reading);
   if (quoting && !reading.has_quotes &&
-      (tabs || reading.from_client || found.null_word || sample.options.null_text == "NULL"))
-    trials.insert(trials.end() - 1, TryDialect(sample, reading, Escapes::kNone, false));
+      (tabs || reading.from_client || found.null_word || sample.options.null_text == "NULL")) {
+    Trial as_written = TryDialect(sample, reading, Escapes::kNone, false);
+    // If quotes did not fit, the evidence is from unescaped fields, where C:\\new looks like a
+    // drive.
+    if (!trials[0].fits) found.drive = EvidenceIn(as_written, reading).drive;
+    trials.insert(trials.end() - 1, std::move(as_written));
+  }
   Eliminate(trials, found, reading, text);
   const Trial& chosen = trials[0];
   if (chosen.fits && chosen.bytes <= common.bytes) return false;

@@ -172,6 +172,13 @@ class RecordedSpark(WriterTest):
         self.loads(HERE / "spark/types.parquet", rows=rows, columns=columns)
 
 
+class Dumps(WriterTest):
+    def test_an_escaped_path_beside_stray_quotes_and_the_word_null(self):
+        values = ['"big" one', '""', "NULL", "C:\\dir\\new", None]
+        text = "".join(f"{i}\t{s}\n" for i, s in enumerate([*values[:3], "C:\\\\dir\\\\new", "\\N"]))
+        self.loads(self.file(text, ".tsv"), "--no-header", columns="id int, s string", rows=[{"id": i, "s": s} for i, s in enumerate(values)])
+
+
 class Servers(WriterTest):
     def test_postgresql(self):
         from tests.support.failover.postgres_server import Postgres
