@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/awaited.h"
 #include "client/catalog/replica/staging_area.h"
 #include "client/session/session_impl.h"
 #include "client/session/transaction_core.h"
@@ -26,11 +27,6 @@ namespace skep::client {
 namespace {
 
 using Listed = v1::ListDirectoriesResponse;
-
-std::string DescribeHolder(const auto& txn) {
-  return Printable(fmt::format(
-      "transaction {} of {}@{} ({})", txn.txn_id(), txn.user(), txn.host(), txn.agent()));
-}
 
 class FileEraser {
  public:
@@ -78,11 +74,8 @@ class FileEraser {
       if (!first) now.ids.CutAt(ids_.high);
       ids_ = std::move(now.ids);
       if (ids_.open.empty() || Ownership(table_).is_replica()) return absl::OkStatus();
-      SKEP_ASSIGN_OR_RETURN(const auto writers,
-                            session_.impl().List(AboutTable<v1::ListTransactionsRequest>()));
-      SKEP_RETURN_IF_ERROR(
-          wait_("the writers of " + name_.ToString() + ": " +
-                JoinText(writers.transactions(), ", ", DescribeHolder<v1::Transaction>)));
+      SKEP_ASSIGN_OR_RETURN(const std::string writers, DescribeWriters(session_, name_));
+      SKEP_RETURN_IF_ERROR(wait_(writers.empty() ? "the writers of " + name_.ToString() : writers));
     }
   }
 
@@ -141,20 +134,6 @@ class FileEraser {
     return "";
   }
 
-  absl::StatusOr<std::string> DescribeCleaning() {
-    SKEP_ASSIGN_OR_RETURN(const auto cleaner,
-                          session_.impl().Call(AboutTable<v1::ExplainCleanerRequest>()));
-    std::set<std::string> readers;
-    for (const auto& entry : cleaner.entries()) {
-      for (const auto& pin : entry.pins())
-        readers.insert(
-            DescribeHolder(pin) +
-            (pin.ended() ? ", which is aborted but may read on for one more txn.timeout" : ""));
-    }
-    if (readers.empty()) return "the compaction and cleaning of " + name_.ToString();
-    return "the readers of " + name_.ToString() + ": " + JoinText(readers, ", ", std::identity());
-  }
-
   absl::Status RewriteAndClean() {
     std::set<std::string> seen;
     while (true) {
@@ -190,7 +169,7 @@ class FileEraser {
           std::ranges::set_difference(seen, present, std::back_inserter(result_.removed));
         return absl::OkStatus();
       }
-      SKEP_ASSIGN_OR_RETURN(const std::string what, DescribeCleaning());
+      SKEP_ASSIGN_OR_RETURN(const std::string what, DescribeCleaning(session_, name_));
       SKEP_RETURN_IF_ERROR(wait_(what));
     }
   }

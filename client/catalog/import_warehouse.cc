@@ -39,8 +39,7 @@ class WarehouseImport {
     SKEP_RETURN_IF_ERROR(ReadWriteIds());
     SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
     for (const TableDescription& table : known) {
-      registered_.emplace(fs_.Canonical(table.location).value_or(table.location), table.name);
-      bucket_counts_[table.name] = table.bucket_count;
+      registered_.emplace(fs_.Canonical(table.location).value_or(table.location), table);
     }
     for (const TableDirectory& directory : directories_) {
       const TableName name = NameOf(directory);
@@ -155,9 +154,10 @@ class WarehouseImport {
     }
     const auto known = registered_.find(fs_.Canonical(entry.location).value_or(entry.location));
     if (known != registered_.end()) {
-      entry.name = known->second.ToString();
+      entry.name = known->second.name.ToString();
+      SKEP_RETURN_IF_ERROR(CheckNotFollowed(known->second));
       entry.outcome = Outcome::kPresent;
-      if (spec.definition && spec.definition->bucket_count != bucket_counts_.at(known->second))
+      if (spec.definition && spec.definition->bucket_count != known->second.bucket_count)
         entry.found.notes.emplace_back(
             "Its buckets differ from its DDL's; run `skepctl drop table`, which keeps the files, "
             "and import it again.");
@@ -188,9 +188,8 @@ class WarehouseImport {
   fs::UriFileSystem fs_;
   std::vector<TableDirectory> directories_;
   std::map<std::string, ddl::CreateTable> definitions_;  // by directory
-  std::map<std::string, TableName> registered_;          // by directory
+  std::map<std::string, TableDescription> registered_;   // by directory
   std::map<std::string, std::vector<std::string>> by_usual_location_;
-  std::map<TableName, int32_t> bucket_counts_;  // of registered tables
   std::map<TableName, std::string> write_ids_;
   std::vector<ImportedTable> report_;
 };

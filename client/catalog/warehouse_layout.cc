@@ -4,11 +4,15 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/model/errors.h"
 #include "storage/model/numbered_location.h"
+#include "storage/model/properties/ownership.h"
 
 namespace skep::client {
 namespace {
@@ -76,6 +80,20 @@ bool IsSelected(const TableName& name, const std::vector<std::string>& patterns)
            return fnmatch(pattern.c_str(), name.ToString().c_str(), FNM_CASEFOLD) == 0 ||
                   fnmatch(pattern.c_str(), name.database.c_str(), FNM_CASEFOLD) == 0;
          });
+}
+
+absl::Status CheckNotFollowed(const TableDescription& table) {
+  if (!Ownership(TableKind::kFullAcid, table.properties).is_followed()) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kOperationNotAllowed,
+      fmt::format(
+          "Skep only follows it, so it would stay read-only; take it over with `skepctl "
+          "promote '{}.*' --metastore {}`. If Hive is stopped, run `skepctl drop table {}`, "
+          "which keeps the files, and import again",
+          table.name.database,
+          table.properties.at(kFollowedMetastoreProperty),
+          table.name.ToString()),
+      {{"table", table.name.ToString()}, {"operation", "import"}});
 }
 
 }  // namespace skep::client

@@ -7,6 +7,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "skep/table.h"
 #include "storage/fs/file_system.h"
 #include "storage/model/names.h"
 
@@ -26,5 +27,9 @@ absl::StatusOr<std::vector<TableDirectory>> FindTableDirectories(fs::FileSystem&
 
 // True if there are no `patterns`, or one matches DB.TABLE or DB as a shell would match it.
 bool IsSelected(const TableName& name, const std::vector<std::string>& patterns);
+
+// An import must not take a followed table for one that it has imported. Errors:
+// kOperationNotAllowed.
+absl::Status CheckNotFollowed(const TableDescription& table);
 
 }  // namespace skep::client

@@ -203,8 +203,8 @@ absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTables(const std::st
   return Transformed(names, [&](const std::string& name) { return TableName{database, name}; });
 }
 
-absl::StatusOr<std::vector<TableName>> MetastoreClient::ListMaterializedViews() {
-  const std::vector<std::string> types = {"MATERIALIZED_VIEW"};
+absl::StatusOr<std::vector<TableName>> MetastoreClient::ListTablesOfTypes(
+    const std::vector<std::string>& types) {
   const auto views = Get("get_table_meta", &Stub::get_table_meta, "*", "*", types);
   if (LacksMethod(views.status())) return std::vector<TableName>();
   SKEP_RETURN_IF_ERROR(views.status());

@@ -51,7 +51,7 @@ class MetastoreClient {
   absl::Status AlterDatabase(Database database);
   absl::StatusOr<std::vector<TableName>> ListTables(const std::string& database);
   // Of all databases.
-  absl::StatusOr<std::vector<TableName>> ListMaterializedViews();
+  absl::StatusOr<std::vector<TableName>> ListTablesOfTypes(const std::vector<std::string>& types);
   absl::StatusOr<Table> GetTable(const TableName& name);
   // Of one database, in any order, and without those that do not exist.
   absl::StatusOr<std::vector<Table>> GetTables(std::span<const TableName> names);

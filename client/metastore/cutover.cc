@@ -51,12 +51,14 @@ absl::StatusOr<std::set<TableId>> SealFences(Cutover& c,
   std::set<TableId> sealed;
   for (const auto& [id, fence] : fences) {
     const auto table = own.find(id);
-    if (table == own.end() || !IsTransactional(table->second.kind) ||
+    if (table == own.end() || table->second.kind == TableKind::kView ||
         !(c.options.tables.Contains(table->second.name) ||
           c.options.tables.Contains({fence.dbName, fence.tableName})))
       continue;
     SKEP_RETURN_IF_ERROR(txn.core()->CheckLease());
-    if (!IsSealed(fence) || table->second.properties.contains(kUnfinishedPromotionProperty))
+    // No mark tells whether an external table's seal was interrupted.
+    if (!IsSealed(fence) || !IsTransactional(table->second.kind) ||
+        table->second.properties.contains(kUnfinishedPromotionProperty))
       SKEP_RETURN_IF_ERROR(Seal(c.metastore, fence, c.options.poll));
     sealed.insert(id);
   }
@@ -87,7 +89,7 @@ absl::Status Cutover::ChangeFence(const TableRow& own,
                                   const std::string& owner,
                                   std::optional<int64_t> write_id) {
   if (unguarded.insert(own.name.database).second)
-    SKEP_RETURN_IF_ERROR(SetDropGuard(metastore, own.name.database, false));
+    SKEP_RETURN_IF_ERROR(SetGuard(metastore, own.name.database, DatabaseGuard::kCompactions));
   return SetFence(metastore, own, owner, write_id);
 }
 
@@ -130,10 +132,12 @@ void Cutover::GuardDatabases() {
     SKEP_ASSIGN_OR_RETURN(const std::string owner, FenceNameOf(session));
     SKEP_ASSIGN_OR_RETURN(const auto own, ListOwnTables(session));
     SKEP_ASSIGN_OR_RETURN(const auto fences, ListFences(metastore, database));
-    return SetDropGuard(
-        metastore, database, std::ranges::any_of(fences, [&](const hive::Table& fence) {
-          return OwnerOfFence(fence) != owner || own.contains(TableOfFence(fence));
-        }));
+    const bool is_shared = std::ranges::any_of(fences, [&](const hive::Table& fence) {
+      return OwnerOfFence(fence) != owner || own.contains(TableOfFence(fence));
+    });
+    // The fences of an interrupted move still need to hold.
+    const auto least = fences.empty() ? DatabaseGuard::kNone : DatabaseGuard::kCompactions;
+    return SetGuard(metastore, database, is_shared ? DatabaseGuard::kCompactionsAndDrop : least);
   };
   for (const std::string& database : options.tables.Databases()) {
     if (const absl::Status guarded = guard(database); !guarded.ok())

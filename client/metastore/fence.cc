@@ -10,6 +10,8 @@
 #include "proto/hive/constraint_conversion.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/compaction_properties.h"
+#include "storage/model/hive/storage_properties.h"
 #include "storage/model/properties/file_ownership.h"
 #include "storage/model/properties/ownership.h"
 
@@ -164,7 +166,7 @@ absl::Status Seal(hive::MetastoreClient& metastore,
     }
   }
   // The cleaner could no longer finish with them, but it can do no harm either.
-  metastore.ForgetAbortedWrites(name).IgnoreError();
+  if (IsTrue(fence.parameters, "transactional")) metastore.ForgetAbortedWrites(name).IgnoreError();
   return absl::OkStatus();
 }
 
@@ -187,10 +189,20 @@ absl::Status CreateFenced(hive::MetastoreClient& metastore,
   return metastore.CreateTable(fenced, constraints);
 }
 
-absl::Status SetDropGuard(hive::MetastoreClient& metastore, const std::string& database, bool on) {
+absl::Status SetGuard(hive::MetastoreClient& metastore,
+                      const std::string& database,
+                      DatabaseGuard guard) {
   SKEP_ASSIGN_OR_RETURN(const hive::Database stored, metastore.GetDatabase(database));
-  hive::Database wanted = WithoutDropGuard(stored);
-  if (on && !IsSourceOfReplication(wanted)) wanted.parameters[kReplicationPolicies] = kDropGuard;
+  hive::Database wanted = WithoutGuard(stored);
+  for (const auto& [key, value] : Properties(wanted.parameters)) {
+    if (guard == DatabaseGuard::kNone || !AsciiEqualsIgnoreCase(key, kNoAutoCompactionProperty) ||
+        AsciiEqualsIgnoreCase(value, "true"))
+      continue;
+    wanted.parameters.erase(key);
+    wanted.parameters[kFencedPrefix + key] = value;
+  }
+  if (guard == DatabaseGuard::kCompactionsAndDrop && !IsSourceOfReplication(wanted))
+    wanted.parameters[kReplicationPolicies] = kDropGuard;
   wanted.__isset.parameters = true;
   return wanted.parameters == stored.parameters ? absl::OkStatus()
                                                 : metastore.AlterDatabase(wanted);
@@ -202,8 +214,15 @@ bool IsSourceOfReplication(const hive::Database& database) {
          policies->second != kDropGuard;
 }
 
-hive::Database WithoutDropGuard(hive::Database database) {
+hive::Database WithoutGuard(hive::Database database) {
   if (!IsSourceOfReplication(database)) database.parameters.erase(kReplicationPolicies);
+  for (const auto& [key, value] : Properties(database.parameters)) {
+    if (!key.starts_with(kFencedPrefix)) continue;
+    database.parameters.erase(key);
+    // A value that has been set since then prevails.
+    const std::string name = key.substr(std::string_view(kFencedPrefix).size());
+    if (PropertyIgnoreCase(database.parameters, name).empty()) database.parameters[name] = value;
+  }
   return database;
 }
 

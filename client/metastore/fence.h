@@ -5,8 +5,9 @@
 // and the definition, partitions and write ids stay behind it. A view is only marked.
 //
 // Hive 4's cleaner of aborted writes ignores all that, and judges any directory that the definition
-// names by Hive's own ids. So once Skep has the table, its fence is sealed: it loses its location
-// and its partitions. A sealed fence is never lifted, only replaced by a new definition.
+// names by Hive's own ids, and truncate_table empties the directories of any table. So once Skep
+// has the table, its fence is sealed: it loses its location and its partitions. A sealed fence is
+// never lifted, only replaced by a new definition.
 
 #include <cstdint>
 #include <functional>
@@ -42,7 +43,7 @@ absl::Status SetFence(hive::MetastoreClient& metastore,
                       const std::string& owner,
                       std::optional<int64_t> write_id = std::nullopt);
 
-// For a transactional table's fence. Safe to repeat.
+// For the fence of anything but a view. Safe to repeat.
 absl::Status Seal(hive::MetastoreClient& metastore,
                   hive::Table fence,
                   const std::function<absl::Status()>& poll);
@@ -56,11 +57,20 @@ absl::Status CreateFenced(hive::MetastoreClient& metastore,
                           const TableRow& own,
                           const std::string& owner);
 
-// Hive refuses to drop a database that it takes for a source of its own replication, and a drop
-// would delete the directory with Skep's tables. But Hive 4 also refuses to set or lift a fence
-// there. This leaves a real source as it is.
-absl::Status SetDropGuard(hive::MetastoreClient& metastore, const std::string& database, bool on);
+// What a database needs while it has fences.
+enum class DatabaseGuard {
+  kNone,
+  // Sets aside its no_auto_compaction=false, with which Hive 4 would overrule the fences.
+  kCompactions,
+  // Also makes it a source of Hive's own replication, unless it is one. Hive then refuses the drop
+  // that would delete the directory with Skep's tables, but Hive 4 also refuses to set or lift a
+  // fence.
+  kCompactionsAndDrop,
+};
+absl::Status SetGuard(hive::MetastoreClient& metastore,
+                      const std::string& database,
+                      DatabaseGuard guard);
 bool IsSourceOfReplication(const hive::Database& database);
-hive::Database WithoutDropGuard(hive::Database database);
+hive::Database WithoutGuard(hive::Database database);
 
 }  // namespace skep::client

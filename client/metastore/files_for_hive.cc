@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/awaited.h"
 #include "client/metastore/cleaner_hold.h"
 #include "client/metastore/follow_plan.h"
 #include "client/session/session_impl.h"
@@ -52,7 +53,28 @@ absl::StatusOr<std::string> FilesForHive::FindCompaction(const TableName& table)
     request.add_states(state);
   SKEP_ASSIGN_OR_RETURN(const auto listed, c_.session.impl().Call(std::move(request)));
   if (listed.compactions().empty()) return "";
-  return "the compaction and cleaning of " + table.ToString() + "; see `skepctl show compactions`";
+  SKEP_ASSIGN_OR_RETURN(const std::string awaited, DescribeCleaning(c_.session, table));
+  return awaited + "; see `skepctl explain cleaner " + table.ToString() +
+         "` and `skepctl show compactions`";
+}
+
+absl::Status FilesForHive::WarnOfWaits(const TableInfo& table) {
+  const auto warn = [&](const std::string& awaited) {
+    if (!awaited.empty()) c_.warn("the failback would wait for " + awaited);
+  };
+  SKEP_ASSIGN_OR_RETURN(const std::string locks, DescribeLocks(c_.session, table.name));
+  warn(locks);
+  if (!IsTransactional(table.kind)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const std::string writers, DescribeWriters(c_.session, table.name));
+  SKEP_ASSIGN_OR_RETURN(const std::string cleaning, FindCompaction(table.name));
+  for (const std::string& awaited : {writers, cleaning, std::exchange(awaited_in_hive_, "")})
+    warn(awaited);
+  if (!std::exchange(would_compact_, false)) return absl::OkStatus();
+  SKEP_ASSIGN_OR_RETURN(const auto open, c_.session.impl().List(v1::ListTransactionsRequest()));
+  if (!open.transactions().empty())
+    warn("whichever of these may read " + table.name.ToString() + ", after its compaction: " +
+         JoinText(open.transactions(), ", ", DescribeHolder<v1::Transaction>));
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> FilesForHive::Compact(const std::string& partition,
@@ -65,6 +87,7 @@ absl::StatusOr<std::string> FilesForHive::Compact(const std::string& partition,
     return CannotMove(table_.name, why + rewrite);
   if (c_.options.dry_run)
     c_.warn(Printable(ObjectName(table_.name, partition)) + " would be compacted, because " + why);
+  would_compact_ = true;
   if (only_checks()) return "";
   CompactionId& id = requested_[{table_.id, partition}];
   if (!id.is_none()) {
@@ -178,7 +201,11 @@ absl::StatusOr<std::string> FilesForHive::PreparePartition(const std::string& pa
 absl::Status FilesForHive::CheckPartition(const std::string& partition,
                                           bool is_live,
                                           const FileRecord& record) {
-  if (is_live) return obstacles_->Keep(PreparePartition(partition).status());
+  if (is_live) {
+    const absl::StatusOr<std::string> awaited = PreparePartition(partition);
+    if (awaited_in_hive_.empty()) awaited_in_hive_ = awaited.value_or("");
+    return obstacles_->Keep(awaited.status());
+  }
   const auto listing = table::ListDirectory(c_.fs, PartitionDirectory(table_.location, partition));
   if (!record.files.empty() || !listing.ok() || listing->dirs.empty()) return absl::OkStatus();
   const std::string problem = Printable(ObjectName(table_.name, partition)) +
@@ -240,7 +267,10 @@ absl::StatusOr<std::string> FilesForHive::Visit(const TableName& name) {
   TransactionCore& core = *txn->core();
   SKEP_ASSIGN_OR_RETURN(table_, core.GetTable(name));
   SKEP_ASSIGN_OR_RETURN(write_ids_, core.GetValidWriteIds(name));
-  if (!write_ids_.ids.open.empty() && !only_checks()) return "the writers of " + name.ToString();
+  if (!write_ids_.ids.open.empty() && !only_checks()) {
+    SKEP_ASSIGN_OR_RETURN(const std::string writers, DescribeWriters(c_.session, name));
+    return writers.empty() ? "the writers of " + name.ToString() : writers;
+  }
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, core.GetTxnSnapshot());
   visibility_ = {txns, table_.adopted_txn_bound, table_.adopted_aborted_txns};
   SKEP_ASSIGN_OR_RETURN(std::string awaited, PreparePartitions(core));

@@ -24,6 +24,8 @@ class FilesForHive {
 
   // Finds what Prepare would refuse, and changes nothing. A dry run also hears what it would do.
   absl::Status Check(const TableName& name, Obstacles& obstacles);
+  // For a dry run, after Check of a transactional table: names what the real run would wait for.
+  absl::Status WarnOfWaits(const TableInfo& table);
   // Makes Hive's transaction counter pass the names that Check and Prepare have seen. No table
   // needs to be locked, and it may take a second for each step.
   absl::Status RaiseTxnCounter();
@@ -56,6 +58,8 @@ class FilesForHive {
   acid::Visibility visibility_;
   bool is_hive3_ = false;
   TxnSnapshot hive_txns_;
+  bool would_compact_ = false;
+  std::string awaited_in_hive_;
 };
 
 }  // namespace skep::client

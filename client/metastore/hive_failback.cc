@@ -1,6 +1,7 @@
 #include <map>
 #include <utility>
 
+#include "client/catalog/awaited.h"
 #include "client/metastore/cutover.h"
 #include "client/metastore/fence.h"
 #include "client/metastore/files_for_hive.h"
@@ -133,8 +134,9 @@ class HiveFailback {
   absl::Status CheckUnfinishedMove(HiveSnapshot& hive, const TableName& replica) {
     if (!hive.tables().contains(replica)) return absl::OkStatus();
     const HiveTable& table = hive.tables().at(replica);
-    if (table.fence != owner_ || !IsTransactional(table.catalog.row.kind)) return absl::OkStatus();
+    if (table.fence != owner_) return absl::OkStatus();
     SKEP_ASSIGN_OR_RETURN(const HivePartitions partitions, hive.ReadPartitions(table));
+    if (!IsTransactional(table.catalog.row.kind)) return absl::OkStatus();
     return hive.ListFiles(c_.fs, table, partitions).status();
   }
 
@@ -168,6 +170,7 @@ class HiveFailback {
     }
     tables_.push_back(table);
     if (IsTransactional(table.kind)) SKEP_RETURN_IF_ERROR(files_.Check(table.name, obstacles));
+    if (c_.options.dry_run) SKEP_RETURN_IF_ERROR(files_.WarnOfWaits(table));
     return CheckHiveCanKeep(table);
   }
 
@@ -250,6 +253,11 @@ class HiveFailback {
   absl::StatusOr<std::string> Attempt() {
     SKEP_ASSIGN_OR_RETURN(std::string awaited, AskEach(&FilesForHive::FindCompaction));
     if (!awaited.empty()) return awaited;
+    // It waits for these in the queue, so that new readers cannot keep it out.
+    for (const TableInfo& table : tables_) {
+      SKEP_ASSIGN_OR_RETURN(const std::string locks, DescribeLocks(c_.session, table.name));
+      if (!locks.empty()) c_.options.on_wait(locks);
+    }
     return LockAndHandOver();
   }
 

@@ -2,6 +2,7 @@
 #include <map>
 #include <utility>
 
+#include "client/metastore/broken_views.h"
 #include "client/metastore/cutover.h"
 #include "client/metastore/fence.h"
 #include "client/metastore/follow_plan.h"
@@ -15,7 +16,6 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
-#include "storage/model/hive/compaction_properties.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/properties/ownership.h"
 
@@ -113,15 +113,8 @@ class HivePromotion {
 
   absl::Status CheckDatabase(bool sets_fences, Obstacles& obstacles) {
     SKEP_ASSIGN_OR_RETURN(const hive::Database database, c_.metastore.GetDatabase(database_));
-    if (AsciiEqualsIgnoreCase(PropertyIgnoreCase(database.parameters, kNoAutoCompactionProperty),
-                              "false")) {
-      obstacles.Add({database_, "*"},
-                    "the database has no_auto_compaction=false, so Hive would go on "
-                    "compacting; set it to true there, and to false in Skep after the promotion, "
-                    "which copies it");
-    }
     if (sets_fences) SKEP_RETURN_IF_ERROR(obstacles.AddFixedTypes(c_.metastore, database));
-    SKEP_ASSIGN_OR_RETURN(definition_, hive::ToCatalog(WithoutDropGuard(database)));
+    SKEP_ASSIGN_OR_RETURN(definition_, hive::ToCatalog(WithoutGuard(database)));
     return absl::OkStatus();
   }
 
@@ -176,6 +169,7 @@ class HivePromotion {
     }
     ReportLateWrites(round, hive);
     SKEP_RETURN_IF_ERROR(WarnOfWayBack());
+    SKEP_RETURN_IF_ERROR(WarnOfBrokenViews(c_, promoted_));
     return obstacles.ToStatus();
   }
 
@@ -294,13 +288,13 @@ class HivePromotion {
       SKEP_ASSIGN_OR_RETURN(const bool is_half, IsHalfDefinedInHive(c_.session, name));
       const auto fence = fences.find(table.id);
       const bool is_open =
-          IsTransactional(table.kind) && fence != fences.end() && !IsSealed(fence->second);
+          table.kind != TableKind::kView && fence != fences.end() && !IsSealed(fence->second);
       if (!is_half && !is_open) continue;
       c_.warn(name.ToString() + " is promoted, but its fence in Hive is unfinished; " +
               (c_.options.dry_run ? "run this without --dry-run" : "finishing it"));
       if (is_half) {
         renewed.push_back(table);
-      } else {
+      } else if (IsTransactional(table.kind)) {
         SKEP_RETURN_IF_ERROR(PartWriteIds(table, fence->second));
       }
     }

@@ -32,10 +32,10 @@ absl::Status ChangedDuringRound(const TableName& table, const char* how) {
                    {{"table", table.ToString()}});
 }
 
-absl::Status WasPromoted(const std::string& sign) {
-  return absl::FailedPreconditionError(sign +
-                                       ". If Skep's store is from before the promotion, drop the "
-                                       "followed table, and use `skepctl register table`");
+absl::Status WasPromoted(const std::string& sign, TableKind kind) {
+  return absl::FailedPreconditionError(
+      sign + ". If Skep's store is from before the promotion, drop the followed table, and use " +
+      (IsTransactional(kind) ? "`skepctl register table`" : "CREATE EXTERNAL TABLE"));
 }
 
 bool HasOutput(const hive::CompactionEntry& entry) {
@@ -73,7 +73,8 @@ absl::StatusOr<SelectedFiles> SelectFiles(fs::FileSystem& fs,
   for (const acid::AcidDir& dir : listing->dirs) {
     if (table.fence.empty() || dir.name.max_write_id <= table.write_ids.ids.high) continue;
     return WasPromoted(Printable(fs::JoinPath(directory, dir.name.name)) +
-                       " was written after Hive's table was fenced");
+                           " was written after Hive's table was fenced",
+                       table.catalog.row.kind);
   }
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(*listing, table.write_ids, {txns}));
@@ -260,6 +261,12 @@ std::map<std::string, int64_t> HiveSnapshot::WriteIdsToHold() const {
 
 absl::StatusOr<HivePartitions> HiveSnapshot::ReadPartitions(const HiveTable& table) {
   const TableRow& row = table.catalog.row;
+  if (table.is_sealed) {
+    return WasPromoted(fmt::format("Hive no longer has the {} of {}",
+                                   IsTransactional(row.kind) ? "write ids" : "directories",
+                                   row.name.ToString()),
+                       row.kind);
+  }
   HivePartitions all;
   if (row.schema.partition_columns.empty()) {
     if (IsTransactional(row.kind)) all.storage[""];
@@ -287,8 +294,6 @@ absl::StatusOr<HivePartitions> HiveSnapshot::ReadPartitions(const HiveTable& tab
 absl::StatusOr<std::map<std::string, HiveFiles>> HiveSnapshot::ListDirectories(
     fs::FileSystem& fs, const HiveTable& table, const std::vector<std::string>& names) {
   const TableRow& row = table.catalog.row;
-  if (table.is_sealed)
-    return WasPromoted("Hive no longer has the write ids of " + row.name.ToString());
   // An unmounted warehouse must not look empty. On an object store an empty table has no directory,
   // and elsewhere one that was never written may have lost it.
   if (const absl::Status found = fs.Stat(row.location).status();

@@ -42,7 +42,7 @@ class MetastoreImport {
   absl::StatusOr<std::vector<ImportedTable>> Run() {
     SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
     for (const TableDescription& table : known) {
-      registered_.emplace(table.name, table.location);
+      registered_.emplace(table.name, table);
       if (table.kind != TableKindName(TableKind::kExternal) && !table.location.empty())
         exclusive_.emplace(table.location, table.name);
     }
@@ -133,8 +133,9 @@ class MetastoreImport {
   absl::Status CopyTable(Pending& pending) {
     const TableRow& row = pending.table.row();
     const auto known = registered_.find(row.name);
-    const bool exists =
-        known != registered_.end() && (known->second == row.location || row.location.empty());
+    if (known != registered_.end()) SKEP_RETURN_IF_ERROR(CheckNotFollowed(known->second));
+    const bool exists = known != registered_.end() &&
+                        (known->second.location == row.location || row.location.empty());
     if (exists) {
       SKEP_ASSIGN_OR_RETURN(const bool unfinished, IsImportUnfinished(session_, row.name));
       pending.entry->outcome = Outcome::kPresent;
@@ -196,8 +197,8 @@ class MetastoreImport {
   hive::MetastoreClient metastore_;
   const std::vector<std::string> only_;
   const bool dry_run_;
-  std::map<TableName, std::string> registered_;  // their locations
-  std::map<std::string, TableName> exclusive_;   // the locations of transactional tables
+  std::map<TableName, TableDescription> registered_;
+  std::map<std::string, TableName> exclusive_;  // the locations of transactional tables
   std::deque<ImportedTable> report_;
   std::deque<Pending> pending_;
 };

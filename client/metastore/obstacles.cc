@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/metastore/fence.h"
+#include "client/metastore/view_references.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -136,14 +137,13 @@ absl::Status Obstacles::ToStatus() const {
 absl::StatusOr<std::multimap<TableName, TableName>> FindViewsBySource(
     hive::MetastoreClient& metastore) {
   std::multimap<TableName, TableName> views;
-  SKEP_ASSIGN_OR_RETURN(const auto names, metastore.ListMaterializedViews());
+  SKEP_ASSIGN_OR_RETURN(const auto names, metastore.ListTablesOfTypes({"MATERIALIZED_VIEW"}));
   for (const TableName& name : names) {
     const absl::StatusOr<hive::Table> view = metastore.GetTable(name);
     if (absl::IsUnavailable(view.status())) return view.status();
     if (!view.ok()) continue;  // it is gone, or not for this user to see
-    for (const std::string& text : view->creationMetadata.tablesUsed) {
-      if (const auto source = ParseTableName(text); source.ok()) views.emplace(*source, name);
-    }
+    for (const TableName& source : TablesReadByView(*view).value_or(std::set<TableName>()))
+      views.emplace(source, name);
   }
   return views;
 }

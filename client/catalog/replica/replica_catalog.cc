@@ -95,7 +95,8 @@ absl::StatusOr<std::unique_ptr<Transaction>> BeginReplication(
   while (true) {
     auto txn = session.Begin(at_once);
     if (!absl::IsDeadlineExceeded(txn.status())) return txn;
-    on_wait("another replication or promotion, or the lease of one that was killed");
+    on_wait("another replication or promotion, or the lease of one that was killed (" +
+            MessageOf(txn.status()) + ")");
     // One that has waited may be older than the last holder, whose outputs would then prevail.
     SKEP_ASSIGN_OR_RETURN(const auto turn, session.Begin(waiting));
     SKEP_RETURN_IF_ERROR(turn->Commit());

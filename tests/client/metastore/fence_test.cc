@@ -98,13 +98,13 @@ TEST(DefinitionToImport, IsTheSameBehindASealedFence) {
   }
 }
 
-TEST(WithoutDropGuard, LeavesASourceOfHivesReplicationAsItIs) {
+TEST(WithoutGuard, LeavesASourceOfHivesReplicationAsItIs) {
   for (const auto& [policies, is_source] : std::vector<std::pair<std::string, bool>>{
            {"has_moved_to_skep", false}, {"", false}, {"1,2", true}}) {
     hive::Database database;
     database.parameters["repl.source.for"] = policies;
     EXPECT_EQ(IsSourceOfReplication(database), is_source) << policies;
-    EXPECT_EQ(WithoutDropGuard(database).parameters.empty(), !is_source) << policies;
+    EXPECT_EQ(WithoutGuard(database).parameters.empty(), !is_source) << policies;
   }
 }
 
