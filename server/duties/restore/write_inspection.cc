@@ -4,6 +4,7 @@
 
 #include "storage/format/data_format.h"
 #include "storage/model/errors.h"
+#include "storage/table/inspect/unread_files.h"
 #include "storage/table/sources.h"
 
 namespace skep::duties {
@@ -34,11 +35,6 @@ WriteProgress InspectPlainFile(fs::FileSystem& fs, const TableRow& table, const 
 
 }  // namespace
 
-bool IsTemporaryFile(const fs::DirEntry& entry) {
-  return (entry.name.starts_with('.') && entry.name.ends_with(".tmp")) ||
-         entry.name.starts_with("_sort_");
-}
-
 WriteProgress InspectWrite(fs::FileSystem& fs,
                            const TableRow& table,
                            const std::string& parent,
@@ -55,7 +51,7 @@ WriteProgress InspectWrite(fs::FileSystem& fs,
   WriteProgress progress =
       full_acid ? InspectAcidFiles(fs, parent, name) : WriteProgress::kComplete;
   const auto note = [&progress](WriteProgress found) { progress = std::max(progress, found); };
-  if (std::ranges::any_of(*entries, IsTemporaryFile)) note(WriteProgress::kUnfinished);
+  if (std::ranges::any_of(*entries, table::IsTemporaryFile)) note(WriteProgress::kUnfinished);
   if (files->empty()) note(WriteProgress::kUnclear);
   for (const std::string& file : *files) {
     const std::string path = fs::JoinPath(dir, file);

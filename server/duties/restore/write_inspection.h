@@ -16,9 +16,6 @@ enum class WriteProgress {
   kUnfinished,  // a temporary or truncated file; a writer finishes its files before it commits
 };
 
-// Of the ORC writer, or of the sorter.
-bool IsTemporaryFile(const fs::DirEntry& entry);
-
 // `name` is a writer's directory in `parent`, not a compaction's. Reads only the ends of files.
 WriteProgress InspectWrite(fs::FileSystem& fs,
                            const TableRow& table,

@@ -172,7 +172,7 @@ absl::Status AdoptForeignWrites(const Dependencies& d,
   SKEP_ASSIGN_OR_RETURN(adoption.table, wire::FromProto(request.table(), "table"));
   for (const v1::ForeignWrite& write : request.writes()) {
     const auto name = acid::ParseDirName(write.name()).value_or(std::nullopt);
-    if (!name || std::max(name->max_write_id, name->visibility.value()) > state::kMaxForeignId)
+    if (!name || std::max(name->max_write_id, name->visibility.value()) > kMaxForeignId)
       return wire::BadField("writes",
                             Printable(write.name()) + " is no base or delta that can be adopted");
     adoption.directories.push_back(

@@ -12,6 +12,7 @@
 #include "server/state/notifications/notification.h"
 #include "server/state/state.h"
 #include "storage/model/file_record.h"
+#include "storage/model/foreign_table.h"
 #include "storage/model/trino_mode.h"
 
 namespace skep::state {
@@ -79,9 +80,6 @@ struct ReserveTable {
   Attachments attachments = {};  // for the registration that follows
   DefinitionOrigin origin = {};  // likewise
 };
-// The highest write id or transaction id that a table from elsewhere may bring: counters go on
-// above it, and half of the range is left to them.
-inline constexpr int64_t kMaxForeignId = int64_t{1} << 62;
 struct RegisterTable {
   TableName name;
   std::string location;

@@ -326,12 +326,8 @@ absl::StatusOr<TableInfo> Catalog::Register(const RegisterTable& command, Now no
   SKEP_RETURN_IF_ERROR(CheckSchema(command.schema));
   SKEP_RETURN_IF_ERROR(CheckPropertiesSize(command.properties));
   SKEP_RETURN_IF_ERROR(CheckLocationForm(command.location));
-  // A setting for new files must not keep an existing table from being read. Writers check it.
-  Properties checked = command.properties;
-  std::erase_if(checked, [](const auto& one) {
-    return one.first.starts_with("orc.") && one.first != "orc.proleptic.gregorian.default";
-  });
-  if (IsTransactional(command.kind)) SKEP_RETURN_IF_ERROR(CheckPropertyValues(checked));
+  if (IsTransactional(command.kind))
+    SKEP_RETURN_IF_ERROR(CheckForeignProperties(command.properties));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_write_ids", command.highest_write_id.value()));
   SKEP_RETURN_IF_ERROR(CheckForeignId("valid_txns", command.adopted_txn_bound.value()));
   if (!command.aborted_write_ids.LiesWithin(1, command.highest_write_id.value())) {

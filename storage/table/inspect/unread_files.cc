@@ -94,6 +94,11 @@ bool IsSkippedEntry(const fs::DirEntry& entry) {
          (entry.kind == fs::EntryKind::kFile && acid::IsMarkerFile(entry.name));
 }
 
+bool IsTemporaryFile(const fs::DirEntry& entry) {
+  return (entry.name.starts_with('.') && entry.name.ends_with(".tmp")) ||
+         entry.name.starts_with("_sort_");
+}
+
 absl::StatusOr<bool> HasAcidDirectory(fs::FileSystem& fs,
                                       const std::string& top,
                                       bool first_decides) {

@@ -29,6 +29,9 @@ struct UnreadFile {
 // True if scans skip `entry` because of its name: a hidden name or a marker.
 bool IsSkippedEntry(const fs::DirEntry& entry);
 
+// Of the ORC writer, or of the sorter.
+bool IsTemporaryFile(const fs::DirEntry& entry);
+
 // Whether a transactional table has left a base or delta in `top` or its partitions. With
 // `first_decides`, only the first partition that has files is looked at.
 absl::StatusOr<bool> HasAcidDirectory(fs::FileSystem& fs,

@@ -16,7 +16,7 @@
 #include "storage/model/ids.h"
 #include "storage/model/snapshot.h"
 
-namespace skep::duties {
+namespace skep::table {
 
 // The listings of a table: one per partition, one with the empty name for a table without.
 using TableListings = std::vector<std::pair<std::string, acid::Listing>>;
@@ -59,4 +59,4 @@ std::optional<std::string> InputOf(const acid::AcidDir& dir,
                                    const acid::Listing& listing,
                                    const ValidIds& write_ids);
 
-}  // namespace skep::duties
+}  // namespace skep::table

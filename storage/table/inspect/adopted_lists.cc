@@ -1,23 +1,22 @@
-#include "server/duties/adopted_lists.h"
+#include "storage/table/inspect/adopted_lists.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "server/state/catalog/catalog.h"
-#include "server/state/commands.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/foreign_table.h"
 
-namespace skep::duties {
+namespace skep::table {
 namespace {
 
 constexpr std::string_view kAllCommitted = "all";
 
-absl::Status Refuse(std::string_view field,
-                    const std::string& message,
-                    ErrorMetadata metadata = {}) {
+absl::Status BadList(std::string_view field,
+                     const std::string& message,
+                     ErrorMetadata metadata = {}) {
   metadata.emplace("field", field);
   return MakeError(ErrorReason::kInvalidRequest, message, std::move(metadata));
 }
@@ -42,20 +41,20 @@ absl::Status ForEachDir(const TableListings& listings, Visit visit) {
 absl::Status CheckForeignIds(const std::string& path, const acid::AcidDir& dir) {
   const int64_t highest =
       std::max({dir.name.max_write_id, dir.name.visibility.value(), dir.compactor.value()});
-  if (highest <= state::kMaxForeignId) return absl::OkStatus();
+  if (highest <= kMaxForeignId) return absl::OkStatus();
   return MakeError(ErrorReason::kMalformedDirectory,
                    fmt::format("{} has the id {} in its name, which is too large (the limit is "
                                "{}): no engine wrote it, so it cannot be part of the table",
                                Printable(path),
                                highest,
-                               state::kMaxForeignId),
+                               kMaxForeignId),
                    {{"path", path}});
 }
 
 absl::Status CheckJudged(const std::string& path, TxnId txn, const TxnSnapshot& list) {
   const bool open = list.ids.IsOpen(txn.value());
   if (!open && txn.value() <= list.ids.high) return absl::OkStatus();
-  return Refuse(
+  return BadList(
       "valid_txns",
       fmt::format(
           "{} was written by transaction {}, which the list of transactions {}, so its outcome is "
@@ -72,7 +71,7 @@ absl::Status CheckUnambiguous(const std::string& path,
                               const ValidIds& write_ids) {
   const std::optional<std::string> input = InputOf(dir, listing, write_ids);
   if (!input) return absl::OkStatus();
-  return Refuse(
+  return BadList(
       "valid_txns",
       fmt::format(
           "{} was written by a compaction in transaction {}, and {}, which it "
@@ -105,9 +104,9 @@ absl::StatusOr<AdoptedWriteIds> AdoptWriteIds(const TableListings& listings,
   std::optional<int64_t> high;
   if (!list.empty()) {
     absl::StatusOr<WriteIdSnapshot> parsed = ParseWriteIdList(list);
-    if (!parsed.ok()) return Refuse("valid_write_ids", MessageOf(parsed.status()));
+    if (!parsed.ok()) return BadList("valid_write_ids", MessageOf(parsed.status()));
     if (!parsed->ids.open.empty()) {
-      return Refuse(
+      return BadList(
           "valid_write_ids",
           fmt::format("the list of write ids has open ones ({}): a table cannot be registered "
                       "while it is being written. End those transactions, and try again with the "
@@ -124,7 +123,7 @@ absl::StatusOr<AdoptedWriteIds> AdoptWriteIds(const TableListings& listings,
         SKEP_RETURN_IF_ERROR(CheckForeignIds(path, dir));
         const int64_t highest = dir.name.max_write_id;
         if (high && highest > *high) {
-          return Refuse(
+          return BadList(
               "valid_write_ids",
               fmt::format(
                   "{} holds write ids above the high mark {} of the list of write ids: the "
@@ -148,7 +147,7 @@ absl::StatusOr<AdoptedTxns> AdoptTxns(const TableListings& listings,
   std::optional<TxnSnapshot> list;
   if (!txns.empty() && !AsciiEqualsIgnoreCase(txns, kAllCommitted)) {
     absl::StatusOr<TxnSnapshot> parsed = ParseTxnList(txns);
-    if (!parsed.ok()) return Refuse("valid_txns", MessageOf(parsed.status()));
+    if (!parsed.ok()) return BadList("valid_txns", MessageOf(parsed.status()));
     list = *std::move(parsed);
   }
   SKEP_RETURN_IF_ERROR(ForEachDir(
@@ -204,4 +203,4 @@ std::optional<std::string> InputOf(const acid::AcidDir& dir,
   return input;
 }
 
-}  // namespace skep::duties
+}  // namespace skep::table

@@ -1,4 +1,4 @@
-#include "server/duties/adopted_lists.h"
+#include "storage/table/inspect/adopted_lists.h"
 
 #include <string>
 #include <vector>
@@ -11,7 +11,7 @@
 #include "tests/support/testing/listings.h"
 #include "tests/support/testing/status_matchers.h"
 
-namespace skep::duties {
+namespace skep::table {
 namespace {
 
 using ::skep::testing::HasReason;
@@ -209,4 +209,4 @@ TEST(AdoptTxns, RefusesWhatTheListDoesNotDecide) {
 }
 
 }  // namespace
-}  // namespace skep::duties
+}  // namespace skep::table
