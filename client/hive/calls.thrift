@@ -85,8 +85,9 @@ service MetastoreCalls {
   void mark_failed(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
   void mark_refused(1: hive.CompactionInfoStruct cr) throws (1: hive.MetaException o1)
 
-  // For Hive 3, which lacks their successors.
+  // For Hive 2 and 3, which lack their successors.
   hive.GetOpenTxnsResponse get_open_txns()
+  hive.GetOpenTxnsInfoResponse get_open_txns_info()
   list<hive.Partition> get_partitions_by_names(1: string db_name, 2: string tbl_name, 3: list<string> names)
       throws (1: hive.MetaException o1, 2: hive.NoSuchObjectException o2)
   hive.PrimaryKeyList get_primary_keys(1: hive.TableRequest request)

@@ -91,10 +91,10 @@ bool LacksMethod(const absl::Status& status) {
 }
 
 // A metastore without the method has no such objects.
-absl::StatusOr<std::vector<std::string>> NoneIfUnknown(
-    absl::StatusOr<std::vector<std::string>> names) {
-  if (LacksMethod(names.status())) return std::vector<std::string>();
-  return names;
+template <class List>
+absl::StatusOr<List> NoneIfUnknown(absl::StatusOr<List> objects) {
+  if (LacksMethod(objects.status())) return List();
+  return objects;
 }
 
 std::vector<std::string> GranteesOf(const std::vector<HiveObjectPrivilege>& grants) {
@@ -314,7 +314,7 @@ absl::StatusOr<SQLAllTableConstraints> MetastoreClient::GetConstraintsByKind(
   SQLAllTableConstraints all;
   absl::Status status;
   const auto entries = [&](const auto& list) {
-    status.Update(list.status());
+    if (!LacksMethod(list.status())) status.Update(list.status());  // Hive 2 has only keys
     return list.ok() ? list->entries : decltype(list->entries)();
   };
   all.__set_primaryKeys(entries(Get("get_primary_keys", &Stub::get_primary_keys, table)));
@@ -365,7 +365,8 @@ absl::StatusOr<std::vector<Function>> MetastoreClient::ListFunctions() {
 absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
   DatabaseRequest catalog;
   catalog.__set_name("hive");
-  SKEP_ASSIGN_OR_RETURN(const auto catalogs, Get("get_catalogs", &Stub::get_catalogs));
+  SKEP_ASSIGN_OR_RETURN(const auto catalogs,
+                        NoneIfUnknown(Get("get_catalogs", &Stub::get_catalogs)));
   SKEP_ASSIGN_OR_RETURN(const auto roles,
                         NoneIfUnknown(Get("get_role_names", &Stub::get_role_names)));
   SKEP_ASSIGN_OR_RETURN(const auto connectors,
@@ -377,8 +378,9 @@ absl::StatusOr<std::set<std::string>> MetastoreClient::ListOtherObjects() {
                         NoneIfUnknown(Get("get_all_packages", &Stub::get_all_packages, catalog)));
   SKEP_ASSIGN_OR_RETURN(const auto grants,
                         Get("list_privileges", &Stub::list_privileges, HiveObjectRef()));
-  SKEP_ASSIGN_OR_RETURN(const auto plans,
-                        Get("get_all_resource_plans", &Stub::get_all_resource_plans, Empty()));
+  SKEP_ASSIGN_OR_RETURN(
+      const auto plans,
+      NoneIfUnknown(Get("get_all_resource_plans", &Stub::get_all_resource_plans, Empty())));
   std::set<std::string> objects;
   const auto add = [&](const std::string& kind, const std::vector<std::string>& names) {
     for (const std::string& name : names) objects.insert(kind + name);
@@ -432,11 +434,51 @@ absl::Status MetastoreClient::Abort(TxnId txn) {
   return ReasonOf(status) == ErrorReason::kNoSuchTxn ? absl::OkStatus() : status;
 }
 
+absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxnsOfHive2() {
+  SKEP_ASSIGN_OR_RETURN(const auto info, Get("get_open_txns_info", &Stub::get_open_txns_info));
+  TxnSnapshot txns{.ids = {.high = info.txn_high_water_mark}};
+  std::vector<int64_t> aborted;
+  for (const TxnInfo& txn : info.open_txns) {
+    if (txn.id > txns.ids.high || txn.state == TxnState::COMMITTED) continue;
+    (txn.state == TxnState::ABORTED ? aborted : txns.ids.open).push_back(txn.id);
+  }
+  std::ranges::sort(txns.ids.open);
+  std::ranges::sort(aborted);
+  txns.ids.aborted = IdSet::Of(aborted);
+  return txns;
+}
+
+// A statement takes all its locks at once, so one that has them writes to no other table.
+absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIdsOfHive2(
+    std::span<const TableName> tables, const TxnSnapshot& txns) {
+  std::map<int64_t, std::set<TableName>> locked;
+  if (!txns.ids.open.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const auto locks, LocksIn(""));
+    for (const ShowLocksResponseElement& lock : locks)
+      locked[lock.txnid].insert({AsciiLower(lock.dbname), AsciiLower(lock.tablename)});
+  }
+  return Transformed(tables, [&](const TableName& table) {
+    WriteIdSnapshot list{.table = table, .ids = txns.ids};
+    std::erase_if(list.ids.open,
+                  [&](int64_t id) { return locked.contains(id) && !locked[id].contains(table); });
+    return list;
+  });
+}
+
 absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxns() {
+  if (is_hive2_) return GetTxnsOfHive2();
   GetOpenTxnsRequest request;
   request.__set_excludeTxnTypes({});  // the metastore fails without a list
   auto txns = Get("get_open_txns_req", &Stub::get_open_txns_req, request);
-  if (LacksMethod(txns.status())) txns = Get("get_open_txns", &Stub::get_open_txns);
+  if (LacksMethod(txns.status())) {
+    txns = Get("get_open_txns", &Stub::get_open_txns);
+    // Hive 2's answer has another form, which cannot be decoded, and it gives its version as 3.0.
+    GetValidWriteIdsRequest probe;
+    probe.__set_validTxnList(SpellOutTxnList({}));
+    is_hive2_ = !txns.ok() &&
+                LacksMethod(Get("get_valid_write_ids", &Stub::get_valid_write_ids, probe).status());
+    if (is_hive2_) return GetTxnsOfHive2();
+  }
   SKEP_RETURN_IF_ERROR(txns.status());
   return TxnSnapshot{.ids = FromThrift(*txns)};
 }
@@ -449,6 +491,7 @@ absl::StatusOr<WriteIdSnapshot> MetastoreClient::GetWriteIds(const TableName& ta
 
 absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIds(
     std::span<const TableName> tables, const TxnSnapshot& txns) {
+  if (is_hive2_) return GetWriteIdsOfHive2(tables, txns);
   GetValidWriteIdsRequest request;
   request.__set_validTxnList(SpellOutTxnList(txns));
   std::vector<WriteIdSnapshot> lists;

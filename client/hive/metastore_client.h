@@ -91,6 +91,9 @@ class MetastoreClient {
   absl::Status Abort(TxnId txn);
   // Includes read-only transactions.
   absl::StatusOr<TxnSnapshot> GetTxns();
+  // Known once GetTxns has answered. Hive 2 has no write ids: it names directories by transactions,
+  // so a table's list is that of those, less the open ones that write elsewhere.
+  bool is_hive2() const { return is_hive2_; }
   absl::StatusOr<WriteIdSnapshot> GetWriteIds(const TableName& table, const TxnSnapshot& txns);
   // In the order of `tables`.
   absl::StatusOr<std::vector<WriteIdSnapshot>> GetWriteIds(std::span<const TableName> tables,
@@ -134,12 +137,16 @@ class MetastoreClient {
                              const Arguments&... arguments);
   absl::StatusOr<std::vector<Partition>> GetPartitions(const TableName& table,
                                                        std::span<const std::string> names);
+  absl::StatusOr<TxnSnapshot> GetTxnsOfHive2();
+  absl::StatusOr<std::vector<WriteIdSnapshot>> GetWriteIdsOfHive2(std::span<const TableName> tables,
+                                                                  const TxnSnapshot& txns);
   absl::StatusOr<SQLAllTableConstraints> GetConstraintsByKind(const TableRequest& table);
   absl::StatusOr<std::vector<CompactionEntry>> ShowCompactions(const ShowCompactRequest& request);
 
   const ConnectionOptions options_;
   std::unique_ptr<Link> link_;  // null while disconnected
   size_t preferred_ = 0;        // the address to try first
+  bool is_hive2_ = false;
 };
 
 }  // namespace skep::hive

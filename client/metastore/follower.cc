@@ -123,6 +123,11 @@ absl::StatusOr<std::vector<ReplicatedTable>> MetastoreFollower::Attempt() {
   if (!options_.dry_run) SKEP_RETURN_IF_ERROR(hold_.BeginRound());
   HiveSnapshot hive(metastore_, poll);
   SKEP_RETURN_IF_ERROR(hive.Take(options_.tables));
+  if (metastore_.is_hive2()) {
+    return MakeError(ErrorReason::kNotSupported,
+                     "Hive 2's tables cannot be followed; stop their writers, and use `skepctl "
+                     "import --metastore`");
+  }
   if (!options_.dry_run) hold_.HoldWriteIds(hive);
   SKEP_RETURN_IF_ERROR(AnswerLateWrites(hive));
   return Follow(*txn, hive, began);
