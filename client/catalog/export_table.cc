@@ -130,7 +130,7 @@ class Exporter {
       SKEP_RETURN_IF_ERROR(AddDataFile(piece.file, scan));
       if (std::exchange(copied_deletes, piece.deletes.get()) == piece.deletes.get()) continue;
       for (const table::SourceFile& file : *piece.deletes) {
-        SKEP_RETURN_IF_ERROR(AddDataFile(file, scan));
+        if (file.holds_deletes()) SKEP_RETURN_IF_ERROR(AddDataFile(file, scan));
       }
     }
     return absl::OkStatus();

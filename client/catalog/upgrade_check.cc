@@ -1,43 +1,22 @@
-// Finds what Hive 2 has to compact before an upgrade.
+// Finds the partitions that are in the layout before Hive 3.
 
 #include <string>
 #include <vector>
-
-#include <absl/strings/str_replace.h>
-#include <fmt/format.h>
 
 #include "client/catalog/warehouse_layout.h"
 #include "skep/warehouse.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/file_facts.h"
+#include "storage/table/first_layout.h"
 #include "storage/table/inspect/partition_scan.h"
 #include "storage/table/partition_walk.h"
 
 namespace skep::client {
 namespace {
-
-std::string Backquoted(const std::string& name) {
-  return "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`";
-}
-
-absl::StatusOr<std::string> CompactStatement(const TableName& name, const std::string& partition) {
-  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition));
-  std::vector<std::string> values;
-  for (const auto& [column, value] : spec.values) {
-    const std::string text = value.value_or(std::string(kDefaultPartitionValue));
-    values.push_back(fmt::format(
-        "{}='{}'",
-        Backquoted(column),
-        absl::StrReplaceAll(text, {{"\\", "\\\\"}, {"'", "\\'"}, {";", "\\073"}, {"\n", "\\n"}})));
-  }
-  return fmt::format("ALTER TABLE {}.{}{} COMPACT 'major';",
-                     Backquoted(name.database),
-                     Backquoted(name.table),
-                     values.empty() ? "" : " PARTITION (" + JoinText(values, ", ") + ")");
-}
 
 class UpgradeChecker {
  public:
@@ -67,27 +46,26 @@ class UpgradeChecker {
   }
 
   absl::Status CheckPartition(const TableDirectory& table, const std::string& partition) {
-    UpgradeFinding finding{PartitionDirectory(table.path, partition)};
+    UpgradeFinding finding{PartitionDirectory(table.path, partition), UpgradeCommand(table.name)};
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing,
                           table::ListDirectory(fs_, finding.directory));
     SKEP_ASSIGN_OR_RETURN(
         const acid::Selection selection,
         acid::SelectDirectories(listing, EverythingVisible(), {.txns = AllTxnsVisible()}));
+    const bool has_originals = !selection.originals.empty();
+    if (selection.base) Note(CheckFiles(selection.base->name, has_originals, &finding));
     for (const acid::AcidDir& delta : selection.deltas) {
-      if (delta.name.kind == acid::DirKind::kDelta || !selection.originals.empty())
-        Note(CheckFiles(delta.name, &finding));
+      if (delta.name.kind == acid::DirKind::kDelta || has_originals)
+        Note(CheckFiles(delta.name, has_originals, &finding));
     }
-    if (finding.files.empty()) {
-      if (selection.base) Note(CheckFiles(selection.base->name, &finding));
-      return absl::OkStatus();
-    }
-    SKEP_ASSIGN_OR_RETURN(finding.statement, CompactStatement(table.name, partition));
-    report_.findings.push_back(std::move(finding));
+    if (!finding.files.empty()) report_.findings.push_back(std::move(finding));
     return absl::OkStatus();
   }
 
   // A file that is still being streamed is judged as far as it was flushed.
-  absl::Status CheckFiles(const acid::AcidDirName& source, UpgradeFinding* finding) {
+  absl::Status CheckFiles(const acid::AcidDirName& source,
+                          bool has_originals,
+                          UpgradeFinding* finding) {
     const std::string dir = fs::JoinPath(finding->directory, source.name);
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> files, table::ListVisibleFiles(fs_, dir));
     for (const std::string& relative : files) {
@@ -99,17 +77,8 @@ class UpgradeChecker {
       SKEP_ASSIGN_OR_RETURN(file.logical_length, table::ReadFlushLength(fs_, file.path));
       SKEP_ASSIGN_OR_RETURN(file.tail, table::ReadFileTail(fs_, file.path, file.logical_length));
       if (file.tail == nullptr) continue;
-      const absl::Status status = source.kind == acid::DirKind::kDeleteDelta
-                                      ? table::CheckDeletesFitOriginals(fs_, file)
-                                      : table::CheckNoLegacyEvents(fs_, file);
-      if (ReasonOf(status) != ErrorReason::kLegacyLayout) {
-        SKEP_RETURN_IF_ERROR(status);
-      } else if (source.kind == acid::DirKind::kBase) {
-        report_.warnings.push_back(MessageOf(status));
-        break;
-      } else {
-        finding->files.push_back(file.path);
-      }
+      SKEP_ASSIGN_OR_RETURN(const bool shows, table::ShowsFirstLayout(fs_, file, has_originals));
+      if (shows) finding->files.push_back(file.path);
     }
     return absl::OkStatus();
   }

@@ -162,6 +162,7 @@ struct Compact {
   std::string pool;
   int64_t buckets = 0;   // of a rebalance; 0: as many as there are
   std::string order_by;  // of a rebalance
+  bool upgrade = false;
 };
 struct CancelCompactions {
   std::vector<std::string> targets;  // ids, or as for FindTargets

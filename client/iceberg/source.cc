@@ -21,6 +21,7 @@
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/internal_keys.h"
 #include "storage/model/properties/ownership.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/table/record/file_verifier.h"
 
 namespace skep::iceberg {
@@ -189,6 +190,8 @@ absl::Status Source::AddPartition(SourcePartition partition, const table::Scan& 
   bool depends_on_snapshot = false;
   const std::vector<table::SourceFile>* last_deletes = nullptr;
   for (const table::ScanPiece& piece : files) {
+    // A sync relies on a row id standing for one stored row.
+    if (piece.file.first_layout) return UpgradeFirst(table_->name, "publish");
     SourceFile& file = partition.files.emplace_back(SourceFile{.whole = piece});
     SKEP_ASSIGN_OR_RETURN(file.name, NameOf(piece.file, scan.record(), partition, &file.bytes));
     if (const std::optional<FileRecord>& record = scan.record()) {

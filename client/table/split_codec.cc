@@ -52,6 +52,7 @@ SplitJson EncodeFile(const table::SourceFile& file) {
   SplitJson json = {{"path", file.path}, {"bucket", file.bucket}};
   if (file.dir) json["dir"] = file.dir->name;
   if (file.logical_length) json["length"] = *file.logical_length;
+  if (file.first_layout) json["firstLayout"] = true;
   if (const auto& ids = file.synthetic) {
     json["ids"] = {ids->write_id, ids->bucket_property, ids->first_row_id};
   }
@@ -68,6 +69,7 @@ absl::StatusOr<table::SourceFile> DecodeSplitFile(const SplitJson& json) {
     SKEP_ASSIGN_OR_RETURN(file.dir, acid::ParseDirName(json["dir"].get<std::string>()));
   }
   if (json.contains("length")) file.logical_length = json["length"].get<int64_t>();
+  file.first_layout = json.contains("firstLayout");
   if (json.contains("ids")) {
     const SplitJson& ids = json["ids"];
     file.synthetic = table::SourceFile::Synthetic{ids.at(0), ids.at(1), ids.at(2)};

@@ -9,6 +9,7 @@
 #include "storage/base/backoff.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/table/inspect/trino_misreads.h"
 #include "storage/compact/sizes.h"
 #include "storage/fs/location.h"
@@ -146,6 +147,8 @@ std::optional<Obstacle> FindObstacle(const TableRow& table,
     return Obstacle{"it is a replica, which gets its source's compactions", {}};
   if (table.properties.contains(kUnfinishedPromotionProperty))
     return Obstacle{"its promotion is unfinished; run `skepctl promote` again", {}};
+  if (IsLeftToHive2(table))
+    return Obstacle{"Hive 2 could not read the result; run `" + UpgradeCommand(table.name) + "`", {}};
   for (const CompactionRow& row : of_object) {
     if (row.state == CompactionState::kInitiated || row.state == CompactionState::kWorking) {
       return Obstacle{

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/format/stored_time.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/source_errors.h"
 
@@ -120,6 +121,7 @@ absl::Status ScanFileDescriber::DescribeFile(const table::SourceFile& file,
                                              const std::string& dir,
                                              const IdSet& valid,
                                              v1::ScanFile& to) {
+  if (file.first_layout) return UpgradeFirst(table_.name, "let an engine read");
   if (!IsValidUtf8(file.path))
     return table::MalformedError(file.path, "has a name that is not UTF-8; compact the table");
   to.set_path(file.path.substr(dir.size() + 1));
@@ -134,7 +136,6 @@ absl::Status ScanFileDescriber::DescribeFile(const table::SourceFile& file,
     SetRowId({id->write_id, id->bucket_property, id->first_row_id}, to.mutable_first_row_id());
     return absl::OkStatus();
   }
-  SKEP_RETURN_IF_ERROR(table::CheckNoLegacyEvents(fs_, file));
   if (file.dir && file.dir->kind != acid::DirKind::kBase) {
     IdSet hidden;
     hidden.AddRange(file.dir->min_write_id, file.dir->max_write_id);

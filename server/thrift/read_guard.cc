@@ -20,6 +20,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/model/remedy.h"
 #include "storage/table/sources.h"
 
@@ -131,6 +132,7 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
   }));
+  SKEP_RETURN_IF_ERROR(CheckUpgraded(scan.now.table, "let an engine read"));
   if (reader == Reader::kHive) return Check(std::move(scan));
   SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
   // The remembered list may have gone to another query, or be lost in a restart.

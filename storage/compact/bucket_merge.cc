@@ -137,7 +137,7 @@ absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
     row_bytes = std::max(row_bytes, file->row_bytes);
   }
   EventMerge rows(
-      fs, std::move(inputs), EventOptions(EventKind::kInserts, row_bytes, options, poll));
+      fs, std::move(inputs), EventOptions(options.kind, row_bytes, options, poll));
   std::optional<KeyCursor> victims;
   if (const std::optional<orc::RowRange> range = DeletesWithin(piece, deletes)) {
     SKEP_ASSIGN_OR_RETURN(victims,

@@ -53,6 +53,7 @@ struct MergeOptions {
   // (OUT-14).
   size_t max_open_deletes = 16;
   int64_t min_copy_bytes = 0;
+  EventKind kind = EventKind::kInserts;  // of the files of a piece
 };
 
 struct BucketInputs {

@@ -56,6 +56,7 @@ orc::AcidKey LowestPossibleKey(const table::SourceFile& file) {
 
 struct EventMerge::Position {
   orc::AcidKey key;
+  int64_t age = 0;  // of its input
   int64_t newness = 0;  // the current write id, negative: the newest delete of one key comes first
 
   friend auto operator<=>(const Position&, const Position&) = default;
@@ -67,11 +68,13 @@ class EventMerge::Cursor {
   Cursor(table::SourceFile file,
          std::unique_ptr<table::SourceReader> reader,
          std::optional<table::ColumnMapping> mapping,
-         orc::StoredRows stored)
+         orc::StoredRows stored,
+         int64_t age)
       : file_(std::move(file)),
         reader_(std::move(reader)),
         mapping_(std::move(mapping)),
-        stored_(std::move(stored)) {}
+        stored_(std::move(stored)),
+        age_(age) {}
 
   // False at the end. Skips batches without rows.
   absl::StatusOr<bool> NextBatch() {
@@ -113,14 +116,15 @@ class EventMerge::Cursor {
   int64_t length() const { return events_->length; }
 
  private:
-  static Position PositionIn(const orc::AcidRun& run, int64_t row) {
-    return {run.KeyAt(row), -run.current_write_id};
+  Position PositionIn(const orc::AcidRun& run, int64_t row) const {
+    return {run.KeyAt(row), age_, -run.current_write_id};
   }
 
   const table::SourceFile file_;
   const std::unique_ptr<table::SourceReader> reader_;
   const std::optional<table::ColumnMapping> mapping_;
   const orc::StoredRows stored_;
+  const int64_t age_;
   std::unique_ptr<orc::Batch> events_;  // its runs are used up from the front
   size_t next_run_ = 0;
   std::shared_ptr<arrow::RecordBatch> rows_;
@@ -129,6 +133,8 @@ class EventMerge::Cursor {
 
 EventMerge::EventMerge(fs::FileSystem& fs, std::vector<Input> inputs, Options options)
     : fs_(fs), options_(std::move(options)), pending_(std::move(inputs)) {
+  for (size_t i = 0; i < pending_.size() && options_.kind == EventKind::kVersions; ++i)
+    pending_[i].age = static_cast<int64_t>(pending_.size() - i);
   std::ranges::stable_sort(pending_, std::greater(), &Input::lowest);
 }
 
@@ -149,7 +155,7 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
                                 .acid_runs = true,
                                 .keys = orc::KeySource::kStatistics};
   std::optional<table::ColumnMapping> mapping;
-  const bool has_rows = options_.kind == EventKind::kInserts && !options_.columns.empty();
+  const bool has_rows = options_.kind != EventKind::kDeletes && !options_.columns.empty();
   if (has_rows) SKEP_RETURN_IF_ERROR(LoadTail(fs_, &file));
   const auto stays_encoded = [&](const orc::Tail& tail) {
     return input.stored_as && orc::CanAppendStored(tail, options_.columns, *input.stored_as);
@@ -175,7 +181,7 @@ absl::StatusOr<std::unique_ptr<EventMerge::Cursor>> EventMerge::Open(Input input
     stored = {reader->file(), input.rows ? input.rows->end : INT64_MAX, options_.batch_rows};
   }
   auto cursor = std::make_unique<Cursor>(
-      std::move(file), std::move(reader), std::move(mapping), std::move(stored));
+      std::move(file), std::move(reader), std::move(mapping), std::move(stored), input.age);
   SKEP_ASSIGN_OR_RETURN(const bool any, cursor->NextBatch());
   if (!any) return std::unique_ptr<Cursor>();
   events_read_ += cursor->length();
@@ -221,7 +227,7 @@ absl::Status EventMerge::Advance() {
 }
 
 absl::Status EventMerge::CheckOrder(const Cursor& next) {
-  if (ids_.empty() || options_.kind == EventKind::kDeletes) return absl::OkStatus();
+  if (ids_.empty() || options_.kind != EventKind::kInserts) return absl::OkStatus();
   const orc::AcidKey key = next.position().key;
   const orc::AcidKey last = ids_.back().LastKey();
   if (last < key) return absl::OkStatus();
@@ -245,7 +251,7 @@ absl::StatusOr<std::optional<EventRun>> EventMerge::Next() {
   SKEP_RETURN_IF_ERROR(CheckOrder(*current_));
 
   std::optional<Position> limit;
-  if (!pending_.empty()) limit = {pending_.back().lowest, std::numeric_limits<int64_t>::min()};
+  if (!pending_.empty()) limit = {pending_.back().lowest, 0, std::numeric_limits<int64_t>::min()};
   if (!open_.empty() && (!limit || open_.front()->position() < *limit))
     limit = open_.front()->position();
   const int64_t begin = current_->at();

@@ -41,7 +41,8 @@ struct EventRun {
   int64_t first_row = 0;
 };
 
-enum class EventKind { kInserts, kDeletes };
+// kVersions are the events of the first layout, of any operation, and have rows as inserts do.
+enum class EventKind { kInserts, kDeletes, kVersions };
 
 // Thread-compatible.
 class EventMerge {
@@ -63,6 +64,7 @@ class EventMerge {
     orc::AcidKey lowest;                // no event of these rows is below it
     // If set, rows that a writer with this codec can take as they are stored are not decoded.
     std::optional<orc::Compression> stored_as = {};
+    int64_t age = 0;  // set by the merge
   };
 
   // `fs` must outlive the merge.
@@ -71,7 +73,8 @@ class EventMerge {
   ~EventMerge();
 
   // nullopt at the end. Inserts: strictly ascending keys over all sources; two rows of one key are
-  // kCorruptFile naming both files. Deletes: ascending, the newest of one key first. Errors: those
+  // kCorruptFile naming both files. Deletes: ascending, the newest of one key first. Versions:
+  // likewise, and those of a later input are newer. Errors: those
   // of table::OpenSource; kNotSupported by path and column where a file's columns do not give the
   // table's (OUT-12); kCorruptFile where a file holds a key that its place does not allow.
   absl::StatusOr<std::optional<EventRun>> Next();
@@ -79,7 +82,7 @@ class EventMerge {
   int64_t events_read() const { return events_read_; }
 
  private:
-  struct Position;  // a key and, for deletes, how new it is
+  struct Position;  // a key, and how new its event is
   class Cursor;
 
   static bool Later(const std::unique_ptr<Cursor>& a, const std::unique_ptr<Cursor>& b);

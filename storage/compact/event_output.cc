@@ -13,8 +13,6 @@ namespace {
 
 constexpr int64_t kFlushRows = 512;
 constexpr int kMaxFinishedBatches = 2;
-constexpr int32_t kInsert = 0;
-constexpr int32_t kDelete = 2;
 
 }  // namespace
 
@@ -32,7 +30,7 @@ void EventOutput::TakeEvents(const EventRun& run, const std::vector<table::RowRu
     ids.Slice(rows.first - run.begin, rows.length, &buffer_.runs);
   for (orc::AcidRun& taken : std::span(buffer_.runs).subspan(before)) {
     buffer_.length += taken.length;
-    taken.operation = kind_ == EventKind::kInserts ? kInsert : kDelete;
+    if (kind_ == EventKind::kInserts) taken.operation = table::kInsertOperation;
     if (next_key_) {
       taken.original_write_id = next_key_->original_write_id;
       taken.bucket = next_key_->bucket;
@@ -47,7 +45,7 @@ absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowR
   if (run.stored != nullptr) return AddStored(run, kept);
   if (!kept.empty()) {
     TakeEvents(run, kept);
-    if (kind_ == EventKind::kInserts) {
+    if (kind_ != EventKind::kDeletes) {
       SKEP_ASSIGN_OR_RETURN(std::shared_ptr<arrow::RecordBatch> rows,
                             table::TakeRuns(run.rows, kept));
       row_pieces_.push_back(std::move(rows));
@@ -88,7 +86,7 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> EventOutput::JoinRows() {
 absl::Status EventOutput::Flush() {
   finished_batches_ = 0;
   if (buffer_.length == 0) return absl::OkStatus();
-  if (kind_ == EventKind::kInserts) {
+  if (kind_ != EventKind::kDeletes) {
     SKEP_ASSIGN_OR_RETURN(buffer_.rows, JoinRows());
   }
   SKEP_RETURN_IF_ERROR(writer_->Append(buffer_));

@@ -7,6 +7,7 @@
 #include "storage/acid/markers.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/compact/upgrade.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/compaction_properties.h"
 #include "storage/model/hive/storage_properties.h"
@@ -70,8 +71,17 @@ absl::StatusOr<Plan> PlanOrRepair(fs::FileSystem& fs,
   SKEP_ASSIGN_OR_RETURN(Plan plan,
                         MakePlan(request.type, request.txn, listing, selection, view, options));
   if (plan.outcome == PlanOutcome::kMerge || request.type != CompactionType::kMajor) return plan;
-  SKEP_ASSIGN_OR_RETURN(options.why_repair, WhyRepair(fs, request, selection));
-  return MakePlan(request.type, request.txn, listing, selection, view, options);
+  SKEP_ASSIGN_OR_RETURN(options.why_repair, WhyUpgrade(fs, request, selection));
+  if (options.why_repair.empty()) {
+    SKEP_ASSIGN_OR_RETURN(options.why_repair, WhyRepair(fs, request, selection));
+    return MakePlan(request.type, request.txn, listing, selection, view, options);
+  }
+  SKEP_ASSIGN_OR_RETURN(plan,
+                        MakePlan(request.type, request.txn, listing, selection, view, options));
+  if (plan.outcome == PlanOutcome::kMerge) return plan;
+  // To report that there is nothing to do would let the table count as upgraded.
+  return MakeError(ErrorReason::kOperationNotAllowed,
+                   Printable(request.directory) + " cannot be upgraded now: " + plan.because);
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "storage/compact/installer.h"
 #include "storage/compact/row_output.h"
 #include "storage/compact/stripe_plan.h"
+#include "storage/compact/upgrade.h"
 #include "storage/compact/verify.h"
 #include "storage/fs/caching_file_system.h"
 #include "storage/fs/location.h"
@@ -197,6 +198,7 @@ class Job {
     SKEP_ASSIGN_OR_RETURN(merge_.time_defaults, orc::TimeDefaultsOf(request_.properties));
     SKEP_ASSIGN_OR_RETURN(
         inputs_, CollectInputs(fs_, request_.directory, prepared_.inputs, merge_, runner_));
+    SKEP_ASSIGN_OR_RETURN(upgrades_, PrepareUpgrade(request_, *inputs_));
     manifest_ = std::move(inputs_->manifest);
     SKEP_ASSIGN_OR_RETURN(merge_.orc, inputs_->format.Choose(request_.properties));
     SKEP_ASSIGN_OR_RETURN(schedule_, PlanStripes(fs_, merge_, runner_, &*inputs_, &plan_));
@@ -240,7 +242,7 @@ class Job {
   absl::Status Prepare() {
     SKEP_RETURN_IF_ERROR(LogHiddenData(fs_, request_.directory));
     const bool sorts = !rows_.rebalancing.order.columns.empty();
-    SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes() || sorts));
+    SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes() || sorts || upgrades_));
     for (const std::string& name : prepared_.leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
     }
@@ -378,6 +380,12 @@ class Job {
     rows_.on_bucket_done = [this](int32_t bucket) {
       return FinishFile(acid::BucketFileName(bucket));
     };
+    if (upgrades_) {
+      SKEP_ASSIGN_OR_RETURN(
+          upgraded_, UpgradeRows(fs_, *inputs_, schedule_, merge_, rows_, installer_->scratch_dir()));
+      totals_ += upgraded_.totals;
+      return Report();
+    }
     SKEP_ASSIGN_OR_RETURN(const MergeTotals written, WriteRows(fs_, schedule_, merge_, rows_));
     totals_ += written;
     return Report();
@@ -423,6 +431,7 @@ class Job {
 
   absl::StatusOr<KeyDigest> ExpectedRows(const Task& task) {
     const int32_t bucket = BucketOf(task);
+    if (upgrades_) return upgraded_.expected.at(bucket);
     return ExpectedEvents(fs_,
                           inputs_->buckets.at(bucket).inserts,
                           rows_.DeletesOf(bucket),
@@ -508,6 +517,8 @@ class Job {
   std::optional<Inputs> inputs_;
   Schedule schedule_;
   RowOutputOptions rows_;
+  bool upgrades_ = false;  // from the first layout
+  UpgradedRows upgraded_;
   CompactionProgress progress_;
   MergeTotals totals_;
   bool keeps_checkpoint_ = false;

@@ -152,7 +152,8 @@ absl::Status NameRepairedBase(const acid::AcidDirName& old,
                               const WriteIdSnapshot& write_ids,
                               const std::string& why_repair,
                               Plan* plan) {
-  for (int64_t id = old.max_write_id + 1; id <= plan->highest_write_id.value(); ++id) {
+  const int64_t first = std::max<int64_t>(old.max_write_id, 0) + 1;  // N-9
+  for (int64_t id = first; id <= plan->highest_write_id.value(); ++id) {
     if (!write_ids.IsValid(WriteId(id))) continue;
     plan->base = acid::BaseDirName(WriteId(id), TxnId());
     return absl::OkStatus();

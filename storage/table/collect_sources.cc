@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -13,8 +14,10 @@
 #include "storage/format/orc/acid/acid_schema.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
+#include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
 #include "storage/base/parallel.h"
+#include "storage/table/first_layout.h"
 #include "storage/table/inspect/duplicate_files.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/scan_cache.h"
@@ -44,12 +47,9 @@ class Collector {
       SKEP_RETURN_IF_ERROR(opened[i].status());
       SKEP_RETURN_IF_ERROR(AddAcidDirectory(*dirs[i], *std::move(opened[i])));
     }
-    for (const auto& [bucket, files] : buckets_) {
+    SKEP_RETURN_IF_ERROR(RecognizeFirstLayout(fs_, !selection.originals.empty(), buckets_));
+    for (const auto& [bucket, files] : buckets_)
       SKEP_RETURN_IF_ERROR(CheckNoDuplicateFiles(fs_, files.inserts));
-      if (selection.originals.empty()) continue;
-      for (const SourceFile& file : files.deletes)
-        SKEP_RETURN_IF_ERROR(CheckDeletesFitOriginals(fs_, file));
-    }
     return std::move(buckets_);
   }
 
@@ -156,7 +156,6 @@ class Collector {
 
   absl::Status AddAcidFile(SourceFile file, const acid::DataFileName& name) {
     if (name.kind == acid::FileKind::kOriginal) return AddWithOwnIdentity(std::move(file));
-    SKEP_RETURN_IF_ERROR(CheckNotLegacy(*file.tail, file.dir, file.path));
     SKEP_ASSIGN_OR_RETURN(file.bucket, BucketOfName(name, file.path));
     Place(std::move(file));
     return absl::OkStatus();
@@ -210,7 +209,6 @@ class Collector {
 
   // An ACID file under a name of originals says nothing of its bucket: its rows do.
   absl::Status AddWithOwnIdentity(SourceFile file) {
-    SKEP_RETURN_IF_ERROR(CheckNotLegacy(*file.tail, file.dir, file.path));
     SKEP_ASSIGN_OR_RETURN(const std::optional<orc::AcidKey> first, ReadRowId(fs_, file, 0));
     if (!first) return absl::OkStatus();
     absl::StatusOr<acid::BucketProperty> bucket = acid::DecodeBucket(first->bucket);
@@ -231,8 +229,7 @@ class Collector {
 
   void Place(SourceFile file) {
     BucketSources& bucket = buckets_[file.bucket];
-    const bool deletes = file.dir && file.dir->kind == acid::DirKind::kDeleteDelta;
-    (deletes ? bucket.deletes : bucket.inserts).push_back(std::move(file));
+    (file.holds_deletes() ? bucket.deletes : bucket.inserts).push_back(std::move(file));
   }
 
   fs::FileSystem& fs_;
@@ -314,7 +311,8 @@ std::vector<Column> NewestColumns(const std::map<int32_t, BucketSources>& source
       if (file.tail == nullptr) continue;
       const int64_t id = file.dir ? file.dir->max_write_id : acid::kOldestBase;
       std::vector<Column> columns = ColumnsOfTail(*file.tail);
-      if (std::pair(columns.size(), id) > std::pair(newest.size(), newest_id)) {
+      if (std::tuple(columns.size(), ColumnNamingOf(columns), id) >
+          std::tuple(newest.size(), ColumnNamingOf(newest), newest_id)) {
         newest = std::move(columns);
         newest_id = id;
       }

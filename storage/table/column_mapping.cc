@@ -17,12 +17,11 @@
 namespace skep::table {
 namespace {
 
-bool HasPlaceholderNames(const std::vector<Column>& columns) {
-  if (columns.empty()) return false;
+bool AreNumberedFrom(size_t first, const std::vector<Column>& columns) {
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (columns[i].name != fmt::format("_col{}", i)) return false;
+    if (columns[i].name != fmt::format("_col{}", first + i)) return false;
   }
-  return true;
+  return !columns.empty();
 }
 
 constexpr std::string_view kChooseMatching =
@@ -106,6 +105,11 @@ absl::Status CheckUnambiguous(const ColumnIndex& in_file, const ColumnIndex& in_
 
 }  // namespace
 
+ColumnNaming ColumnNamingOf(const std::vector<Column>& columns) {
+  if (AreNumberedFrom(0, columns)) return ColumnNaming::kFromCol0;
+  return AreNumberedFrom(1, columns) ? ColumnNaming::kFromCol1 : ColumnNaming::kByName;
+}
+
 absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& file_columns,
                                                   const std::vector<Column>& table_columns,
                                                   const std::vector<Column>& wanted,
@@ -115,7 +119,10 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
   ColumnMapping mapping;
   mapping.path_ = path;
   mapping.schema_ = format::ArrowSchemaOf(wanted);
-  const bool unnamed = HasPlaceholderNames(file_columns) && !HasPlaceholderNames(table_columns);
+  const ColumnNaming of_file = ColumnNamingOf(file_columns);
+  const ColumnNaming of_table = ColumnNamingOf(table_columns);
+  const bool unnamed = of_file != ColumnNaming::kByName && of_file != of_table;
+  const bool is_shifted = of_file == ColumnNaming::kFromCol1 && of_table == ColumnNaming::kFromCol0;
   const bool careful = matching == ColumnMatching::kUnambiguous;
   if (unnamed && careful)
     SKEP_RETURN_IF_ERROR(CheckPositionsFit(file_columns, table_columns, path));
@@ -123,9 +130,9 @@ absl::StatusOr<ColumnMapping> ColumnMapping::Make(const std::vector<Column>& fil
   const ColumnIndex in_table(table_columns);
   const auto stored_at = [&](size_t i) { return i < file_columns.size() ? &file_columns[i] : nullptr; };
   for (const Column& column : wanted) {
-    if (careful && unnamed) {
+    if (careful && unnamed && !is_shifted) {
       SKEP_RETURN_IF_ERROR(CheckSamePosition(in_file, in_table, column.name, path));
-    } else if (careful) {
+    } else if (careful && !unnamed) {
       SKEP_RETURN_IF_ERROR(CheckUnambiguous(in_file, in_table, column.name, path));
     }
     const Column* namesake = stored_at(in_file.PositionOf(column.name));

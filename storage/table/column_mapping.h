@@ -22,6 +22,11 @@ class Schema;
 
 namespace skep::table {
 
+// How a file names its columns, from worst to best. Hive 2 numbers them from _col0, and in an update
+// from _col1.
+enum class ColumnNaming { kFromCol1, kFromCol0, kByName };
+ColumnNaming ColumnNamingOf(const std::vector<Column>& columns);
+
 // Immutable.
 class ColumnMapping {
  public:

@@ -24,6 +24,8 @@
 
 namespace skep::table {
 
+class RowVersions;
+
 inline constexpr int64_t kDefaultDeleteMemory = 128 << 20;
 
 // The delete files that can hit a row of the bucket's insert files: by name (D-6) and by the range
@@ -113,6 +115,7 @@ struct LoadedDeletes {
   };
   Slot deletes;
   Slot victims;  // as in ScanPiece
+  std::shared_ptr<RowVersions> versions;  // in place of `deletes`, in the first layout
 };
 
 }  // namespace skep::table

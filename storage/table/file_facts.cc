@@ -16,7 +16,6 @@ namespace skep::table {
 namespace {
 
 constexpr int64_t kLengthBytes = 8;
-constexpr size_t kOperationColumn = 1;
 constexpr size_t kBucketColumn = 3;
 
 }  // namespace
@@ -107,42 +106,6 @@ absl::StatusOr<bool> HasValidEvents(fs::FileSystem& fs,
   }
 }
 
-absl::Status CheckNotLegacy(const orc::Tail& tail,
-                            const std::optional<acid::AcidDirName>& dir,
-                            const std::string& path) {
-  const bool deletes_belong = dir && dir->kind == acid::DirKind::kDeleteDelta;
-  const bool updates_belong = dir && dir->kind == acid::DirKind::kBase;
-  if (const auto stats = orc::AcidStatsOf(tail)) {
-    if (stats->updates > 0 && !updates_belong)
-      return LegacyError(path, "update events (operation 1)");
-    if (stats->deletes > 0 && !deletes_belong) {
-      return LegacyError(path, "delete events (operation 2) among its inserts");
-    }
-    return absl::OkStatus();
-  }
-  if (!tail.StatisticsTrusted() || tail.file_statistics.size() <= kOperationColumn) {
-    return absl::OkStatus();
-  }
-  const orc::ColumnStatistics& operation = tail.file_statistics[kOperationColumn];
-  if (!deletes_belong && operation.int_max.value_or(0) > (updates_belong ? 1 : 0)) {
-    return LegacyError(path, fmt::format("events of operation {}", *operation.int_max));
-  }
-  if (deletes_belong && operation.int_min == 1) {
-    return LegacyError(path, "update events (operation 1)");
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file) {
-  const orc::Tail& tail = *file.tail;
-  if (!orc::HasAcidSchema(tail)) return absl::OkStatus();
-  const bool tail_tells =
-      orc::AcidStatsOf(tail) ||
-      (tail.StatisticsTrusted() && tail.file_statistics.size() > kOperationColumn &&
-       tail.file_statistics[kOperationColumn].int_max.has_value());
-  return tail_tells ? CheckNotLegacy(tail, file.dir, file.path) : CheckAllEvents(fs, file);
-}
-
 absl::StatusOr<std::optional<bool>> HasHive2RowIds(fs::FileSystem& fs, const SourceFile& file) {
   const orc::Tail& tail = *file.tail;
   if (!orc::HasAcidSchema(tail) || tail.rows == 0) return std::nullopt;
@@ -152,16 +115,6 @@ absl::StatusOr<std::optional<bool>> HasHive2RowIds(fs::FileSystem& fs, const Sou
   }
   SKEP_ASSIGN_OR_RETURN(const auto first, ReadRowId(fs, file, 0));
   return first && first->bucket < acid::kMaxBuckets;
-}
-
-absl::Status CheckDeletesFitOriginals(fs::FileSystem& fs, const SourceFile& file) {
-  SKEP_ASSIGN_OR_RETURN(const auto is_hive2, HasHive2RowIds(fs, file));
-  if (is_hive2 != true) return absl::OkStatus();
-  // Such events sort before all others.
-  SKEP_ASSIGN_OR_RETURN(const auto first, ReadRowId(fs, file, 0));
-  if (!first || first->original_write_id != 0 || first->bucket >= acid::kMaxBuckets)
-    return absl::OkStatus();
-  return LegacyError(file.path, "deletes that name the rows of original files as Hive 2 does");
 }
 
 absl::Status CheckAllEvents(fs::FileSystem& fs, const SourceFile& file) {

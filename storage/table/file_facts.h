@@ -1,7 +1,6 @@
 #pragma once
 
-// What one data file says of itself before its rows are read: its tail, its logical length, whether
-// it is of the layout before Hive 3.
+// What one data file says of itself before its rows are read: its tail and its logical length.
 
 #include <cstdint>
 #include <memory>
@@ -37,24 +36,9 @@ absl::StatusOr<bool> HasValidEvents(fs::FileSystem& fs,
                                     const std::string& path,
                                     const WriteIdSnapshot& write_ids);
 
-// kLegacyLayout where `hive.acid.stats`, or else trusted statistics of the operation column, show
-// operation 1, or 2 outside a delete delta (RW-3). The absence of `hive.acid.version` proves
-// nothing.
-absl::Status CheckNotLegacy(const orc::Tail& tail,
-                            const std::optional<acid::AcidDirName>& dir,
-                            const std::string& path);
-
-// CheckNotLegacy, and if the tail cannot tell, a pass over the file's events. `file.tail` must be
-// set.
-absl::Status CheckNoLegacyEvents(fs::FileSystem& fs, const SourceFile& file);
-
 // Whether the file's events have Hive 2's row ids, whose bucket property is the plain number.
 // nullopt if it has no events. `file.tail` must be set.
 absl::StatusOr<std::optional<bool>> HasHive2RowIds(fs::FileSystem& fs, const SourceFile& file);
-
-// For a delete file beside original files: kLegacyLayout if it names their rows as Hive 2 does, so
-// that it would miss them. `file.tail` must be set.
-absl::Status CheckDeletesFitOriginals(fs::FileSystem& fs, const SourceFile& file);
 
 // Decodes the ACID columns. Errors: those of a SourceReader.
 absl::Status CheckAllEvents(fs::FileSystem& fs, const SourceFile& file);

@@ -14,6 +14,7 @@
 #include "storage/fs/location.h"
 #include "storage/table/file_facts.h"
 #include "storage/table/narrow_columns.h"
+#include "storage/table/row_versions.h"
 #include "storage/table/source_errors.h"
 
 namespace skep::table {
@@ -44,9 +45,12 @@ bool SkipsMostRows(const FileScan::Spec& spec, const ScanPiece& piece) {
 absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
                                                          const ScanPiece& piece,
                                                          DeleteSet* deletes,
-                                                         DeleteSet* victims) {
+                                                         DeleteSet* victims,
+                                                         RowVersions* versions) {
   std::unique_ptr<FileScan> scan(new FileScan(spec, deletes));
   scan->victims_ = victims;
+  scan->versions_ = versions;
+  if (versions != nullptr) scan->versioned_ = piece.file;
   scan->check_write_ids_ = RowsNeedCheck(piece.file, spec.write_ids);
   if (spec.cache != nullptr && (piece.in_base || spec.cache->takes_deltas()))
     SKEP_RETURN_IF_ERROR(scan->LookUp(piece));
@@ -152,7 +156,8 @@ absl::Status FileScan::OpenAcidFile(const ScanPiece& piece) {
         piece.rows ? piece.rows->end - piece.rows->begin : static_cast<int64_t>(tail->rows);
   }
   read.dictionaries = spec_.dictionaries && !mapping_.evolved();
-  const bool all_visible = !check_write_ids_ && deletes_->empty() && victims_ == nullptr;
+  const bool all_visible =
+      !file.first_layout && !check_write_ids_ && deletes_->empty() && victims_ == nullptr;
   // The events of other writers are checked even if nobody needs them.
   if (all_visible && !spec_.row_ids && !collects_ && tail->checksum)
     read.keys = orc::KeySource::kNone;
@@ -196,9 +201,13 @@ absl::Status FileScan::FindSurvivors(DeleteSet& deletes,
 
 absl::Status FileScan::Judge(const std::vector<orc::AcidRun>& ids, std::vector<RowRun>* live) {
   int64_t rows = 0;
-  for (const orc::AcidRun& run : ids) rows += run.length;
+  for (const orc::AcidRun& run : ids) {
+    if (versions_ != nullptr)
+      SKEP_RETURN_IF_ERROR(versions_->AppendCurrent(versioned_, run, rows, live));
+    rows += run.length;
+  }
   rows_judged_ += rows;
-  SKEP_RETURN_IF_ERROR(FindSurvivors(*deletes_, ids, live));
+  if (versions_ == nullptr) SKEP_RETURN_IF_ERROR(FindSurvivors(*deletes_, ids, live));
   if (victims_ == nullptr) return absl::OkStatus();
   std::vector<RowRun> spared, named;
   SKEP_RETURN_IF_ERROR(FindSurvivors(*victims_, ids, &spared));

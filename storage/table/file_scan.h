@@ -50,10 +50,12 @@ class FileScan {
   };
 
   // `spec` and the sets, which are those of the piece and may be null, must outlive the result.
+  // `versions` takes the place of `deletes` in the first layout.
   static absl::StatusOr<std::unique_ptr<FileScan>> Open(const Spec& spec,
                                                         const ScanPiece& piece,
                                                         DeleteSet* deletes,
-                                                        DeleteSet* victims);
+                                                        DeleteSet* victims,
+                                                        RowVersions* versions);
 
   // Returns the next batch that has `live` rows, valid until the next call. The values of its other
   // rows are arbitrary. Returns nullptr at the end.
@@ -91,6 +93,8 @@ class FileScan {
   const Spec& spec_;
   DeleteSet* const deletes_;
   DeleteSet* victims_ = nullptr;
+  RowVersions* versions_ = nullptr;
+  SourceFile versioned_;  // the file, if there are `versions_`
   std::optional<ScanPiece> unverified_;
   bool check_write_ids_ = false;
   int64_t rows_judged_ = 0;

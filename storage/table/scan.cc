@@ -17,6 +17,7 @@
 #include "storage/table/record/in_place_files.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/row_filter.h"
+#include "storage/table/row_versions.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/record/foreign_writes.h"
 #include "storage/model/properties/internal_keys.h"
@@ -229,8 +230,11 @@ absl::Status Scan::CollectPieces(const std::string& dir, FileSizes* found) {
     for (SourceFile& file : files.inserts) AttachChecksum(dir, file);
     for (SourceFile& file : files.deletes) AttachChecksum(dir, file);
     if (files.inserts.empty()) continue;
-    const auto deletes = std::make_shared<const std::vector<SourceFile>>(RelevantDeletes(files));
-    stats_.delete_files_skipped += std::ssize(files.deletes) - std::ssize(*deletes);
+    const bool first_layout = files.inserts.front().first_layout;
+    const auto deletes = std::make_shared<const std::vector<SourceFile>>(
+        first_layout ? ChangeFilesOf(files) : RelevantDeletes(files));
+    if (!first_layout)
+      stats_.delete_files_skipped += std::ssize(files.deletes) - std::ssize(*deletes);
     for (const SourceFile& file : files.inserts) {
       const bool in_base = !file.dir || file.dir->kind == acid::DirKind::kBase;
       pieces_.push_back({.file = file, .in_base = in_base, .deletes = deletes});
@@ -336,13 +340,22 @@ absl::Status Scan::StartPiece(const ScanPiece& piece) {
   // A change of a few rows must not read a whole table, so with a filter this waits for a row.
   if (options_.format == FileFormat::kOrc && !spec_.predicate && spec_.key_filters.empty())
     SKEP_RETURN_IF_ERROR(piece.file.VerifyRecorded(fs_));
-  SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.deletes, loaded_->deletes));
+  std::shared_ptr<RowVersions>& versions = loaded_->versions;
+  if (!piece.file.first_layout) {
+    versions.reset();
+    SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.deletes, loaded_->deletes));
+  } else if (versions == nullptr || versions->files() != piece.deletes) {
+    versions = std::make_shared<RowVersions>(
+        fs_, piece.deletes, write_ids_, options_.delete_memory, options_.check_alive);
+    stats_.delete_files_read += std::ssize(*piece.deletes);
+  }
   SKEP_RETURN_IF_ERROR(LoadDeletes(piece, piece.victims, loaded_->victims));
   SKEP_ASSIGN_OR_RETURN(file_,
                         FileScan::Open(spec_,
                                        piece,
                                        loaded_->deletes.set.get(),
-                                       piece.victims ? loaded_->victims.set.get() : nullptr));
+                                       piece.victims ? loaded_->victims.set.get() : nullptr,
+                                       versions.get()));
   ++stats_.files_read;
   return CheckAlive();
 }

@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "storage/acid/names.h"
 #include "storage/base/text.h"
-#include "storage/fs/file_system.h"
 #include "storage/model/errors.h"
 #include "storage/model/remedy.h"
 
@@ -44,20 +42,6 @@ absl::Status WithRepair(const absl::Status& status,
                         const TableName& table,
                         const std::string& partition) {
   return IsDamage(status) ? WithRemedy(status, RepairCommand(table, partition)) : status;
-}
-
-absl::Status LegacyError(const std::string& path, std::string_view evidence) {
-  // Early compactors kept delete events, and Hive does not compact a lone base again.
-  const bool in_base = acid::DirKindOf(fs::BaseName(fs::ParentPath(path))) == acid::DirKind::kBase;
-  return MakeError(
-      ErrorReason::kLegacyLayout,
-      fmt::format(
-          "{} holds {}: a table in the layout before Hive 3 (ACID v1). {} before it is used here",
-          Printable(path),
-          evidence,
-          in_base ? "Rewrite it with INSERT OVERWRITE in Hive 2"
-                  : "Run a major compaction in Hive 2"),
-      {{"path", path}});
 }
 
 absl::Status CorruptError(const std::string& path, std::string_view what) {

@@ -18,7 +18,6 @@ absl::Status GoneIfNotFound(const absl::Status& status, const std::string& path)
 // NOT_FOUND of a directory that the server knows of, a table's or a declared partition's, is
 // kMalformedDirectory: nothing of Skep removes one. Everything else stays as it is.
 absl::Status MissingIfNotFound(const absl::Status& status, const std::string& dir);
-absl::Status LegacyError(const std::string& path, std::string_view evidence);
 absl::Status CorruptError(const std::string& path, std::string_view what);
 
 // Whether a reader's error blames what is in a directory.

@@ -15,14 +15,10 @@
 namespace skep::table {
 namespace {
 
-constexpr int32_t kInsert = 0;
-constexpr int32_t kUpdate = 1;
-constexpr int32_t kDelete = 2;
-
 // Rows of an original or raw file, given the identities that O-2 and O-6 say they have.
 void GiveIdentities(const SourceFile::Synthetic& synthetic, orc::Batch* batch) {
   const size_t rows = static_cast<size_t>(batch->length);
-  batch->operation.assign(rows, kInsert);
+  batch->operation.assign(rows, kInsertOperation);
   batch->original_write_id.assign(rows, synthetic.write_id);
   batch->current_write_id.assign(rows, synthetic.write_id);
   batch->bucket.assign(rows, synthetic.bucket_property);
@@ -58,7 +54,7 @@ class CheckedReader final : public SourceReader {
     if (batch == nullptr) return batch;
     if (file_.synthetic && as_runs_) {
       batch->runs = {{.length = batch->length,
-                      .operation = kInsert,
+                      .operation = kInsertOperation,
                       .original_write_id = file_.synthetic->write_id,
                       .bucket = file_.synthetic->bucket_property,
                       .row_id = file_.synthetic->first_row_id + batch->first_row,
@@ -73,8 +69,6 @@ class CheckedReader final : public SourceReader {
   }
 
  private:
-  bool holds_deletes() const { return file_.dir && file_.dir->kind == acid::DirKind::kDeleteDelta; }
-
   absl::Status CheckEvents(const orc::Batch& batch) {
     if (as_runs_) return CheckRuns(batch);
     const auto length = static_cast<size_t>(batch.length);
@@ -113,10 +107,11 @@ class CheckedReader final : public SourceReader {
                           int64_t row) {
     SKEP_RETURN_IF_ERROR(CheckOperation(operation, row));
     if (!row_seen_ || key.bucket != last_.bucket)
-      SKEP_RETURN_IF_ERROR(CheckBucket(key.bucket, row));
-    // Equal keys only among the deletes of a compacted delete delta, newest first (RW-8).
-    const bool in_order =
-        !row_seen_ || last_ < key || (holds_deletes() && last_ == key && last_current_ >= current);
+      SKEP_RETURN_IF_ERROR(CheckBucket(key, row));
+    // Equal keys only in what a minor compaction has merged, newest first (RW-8).
+    const bool is_older = file_.holds_deletes() ? last_current_ >= current
+                                                : file_.first_layout && last_current_ > current;
+    const bool in_order = !row_seen_ || last_ < key || (last_ == key && is_older);
     if (!in_order) return CorruptError(file_.path, OrderMessage(key, row));
     last_ = key;
     last_current_ = current;
@@ -125,22 +120,35 @@ class CheckedReader final : public SourceReader {
   }
 
   absl::Status CheckOperation(int32_t operation, int64_t row) const {
-    if (operation == (holds_deletes() ? kDelete : kInsert)) return absl::OkStatus();
-    // Hive 2's major compaction keeps the last event of each row, which is then simply the row.
-    if (operation == kUpdate && file_.dir && file_.dir->kind == acid::DirKind::kBase)
-      return absl::OkStatus();
-    if (operation == kUpdate || operation == kDelete) {
-      return LegacyError(file_.path,
-                         fmt::format("an event of operation {} in row {}", operation, row));
+    if (operation < kInsertOperation || operation > kDeleteOperation) {
+      return CorruptError(file_.path,
+                          fmt::format("row {} has the unknown operation {}", row, operation));
     }
-    return CorruptError(file_.path,
-                        holds_deletes() && operation == kInsert
-                            ? fmt::format("row {} is an insert event in a delete delta (RW-7)", row)
-                            : fmt::format("row {} has the unknown operation {}", row, operation));
+    if (file_.holds_deletes()) {
+      if (operation == kDeleteOperation) return absl::OkStatus();
+      return CorruptError(file_.path,
+                          fmt::format("row {} is an {} event in a delete delta (RW-7)",
+                                      row,
+                                      operation == kInsertOperation ? "insert" : "update"));
+    }
+    // Hive 2's major compaction keeps the last event of each row, which is then simply the row.
+    const bool in_base = file_.dir && file_.dir->kind == acid::DirKind::kBase;
+    if (file_.first_layout || operation <= (in_base ? kUpdateOperation : kInsertOperation))
+      return absl::OkStatus();
+    return CorruptError(
+        file_.path,
+        fmt::format("row {} has operation {}, which its footer does not count", row, operation));
   }
 
-  absl::Status CheckBucket(int32_t property, int64_t row) const {
-    absl::StatusOr<acid::BucketProperty> decoded = acid::DecodeBucket(property);
+  absl::Status CheckBucket(const orc::AcidKey& key, int64_t row) const {
+    if (file_.first_layout && file_.holds_deletes() && key.original_write_id == 0 &&
+        key.bucket >= acid::kMaxBuckets) {
+      return MalformedError(file_.path,
+                            "deletes rows of original files as Hive 3 does, beside changes of Hive "
+                            "2 that it did not see; move its directory out, upgrade the table, and "
+                            "repeat that statement");
+    }
+    absl::StatusOr<acid::BucketProperty> decoded = acid::DecodeBucket(key.bucket);
     if (!decoded.ok()) {
       return Annotate(decoded.status(), fmt::format("{}, row {}", Printable(file_.path), row));
     }
@@ -191,9 +199,6 @@ absl::StatusOr<std::unique_ptr<SourceReader>> OpenSource(fs::FileSystem& fs,
                         reader->is_acid() ? "holds ACID events where plain rows were expected: it "
                                             "was replaced while it was being read"
                                           : "lacks the six ACID columns (RW-2)");
-  }
-  if (reader->is_acid()) {
-    SKEP_RETURN_IF_ERROR(CheckNotLegacy(reader->tail(), file.dir, file.path));
   }
   auto checked = std::make_unique<CheckedReader>(file, std::move(reader));
   SKEP_RETURN_IF_ERROR(checked->Start(read_options));

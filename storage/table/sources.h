@@ -45,6 +45,11 @@ absl::StatusOr<std::vector<fs::DirEntry>> ListVisibleEntries(fs::FileSystem& fs,
 // safe to read only if it holds all the files. `files` is from ListVisibleFiles(dir).
 absl::Status CheckNoNestedCopy(const std::string& dir, const std::vector<std::string>& files);
 
+// The values of an event's operation column.
+inline constexpr int32_t kInsertOperation = 0;
+inline constexpr int32_t kUpdateOperation = 1;
+inline constexpr int32_t kDeleteOperation = 2;
+
 struct SourceFile {
   std::string path;
   std::optional<acid::AcidDirName> dir;  // none: an original
@@ -62,7 +67,10 @@ struct SourceFile {
   std::shared_ptr<const orc::Tail> tail;
   // Set by a scan that has yet to compare the file with the store's checksum. Shared by copies.
   std::shared_ptr<RecordedChecksum> recorded = nullptr;
+  bool first_layout = false;  // that of its partition (RW-3)
+  bool has_changes = false;   // it is no delete file, but has events that replace or delete rows
 
+  bool holds_deletes() const { return dir && dir->kind == acid::DirKind::kDeleteDelta; }
   absl::Status VerifyRecorded(fs::FileSystem& fs) const {
     return recorded != nullptr ? recorded->Verify(fs, path) : absl::OkStatus();
   }
@@ -76,8 +84,7 @@ struct BucketSources {
 // By bucket number. Opens the tail of every file. Empty files (0 bytes, or a streaming file with
 // nothing flushed) are left out, but in a delete delta are kCorruptFile (RW-7). Errors:
 // kNotSupported for files that are not ORC and raw files where they may not be (O-9: insert-only
-// tables are so); kLegacyLayout for Hive 2's update events as far as `hive.acid.stats` or trusted
-// statistics of the operation column show them (OpenSource finds the others); kMalformedDirectory
+// tables are so); kMalformedDirectory
 // for raw and ACID files in one directory and originals whose name gives no bucket (O-5);
 // the same for a base or delta nested in another; kCorruptFile, also for a copy of another file;
 // kNotEnoughHistory for what is gone (D-14). The files and their sizes are added to `found`.
@@ -89,7 +96,7 @@ absl::StatusOr<std::map<int32_t, BucketSources>> CollectSources(fs::FileSystem& 
 
 // An opened source: batches whose ACID vectors are always filled. A file that is gone is
 // kNotEnoughHistory (D-14); an event in the wrong bucket's file (D-5), out of order (RW-8) or of
-// the wrong operation is kCorruptFile or kLegacyLayout (RW-3), naming file and row.
+// the wrong operation is kCorruptFile, naming file and row.
 class SourceReader {
  public:
   virtual ~SourceReader() = default;
@@ -103,8 +110,8 @@ class SourceReader {
 // whose whole range is valid. Otherwise each row's current write id has to be valid (D-2).
 bool RowsNeedCheck(const SourceFile& file, const WriteIdSnapshot& write_ids);
 
-// The columns of the newest insert file (by write id) among those with the most columns. Empty
-// where there is no file.
+// The columns of the newest insert file (by write id) among those with the most columns and
+// the best names for them. Empty where there is no file.
 std::vector<Column> NewestColumns(const std::map<int32_t, BucketSources>& sources);
 // The table's columns in a file of this tail: the fields of `row`, or of the root of a non-ACID
 // file. Column names are in lower case.

@@ -130,13 +130,14 @@ void DefineTransfers(const CommandGroup& app) {
                     command.add_option("table", options.table, "DB.TABLE")->required();
                     command.add_option("directory", options.directory, "new or empty")->required();
                   });
-  app.Add<UpgradeCheck>("upgrade-check",
-                        "Prints the compactions that Hive 2 must run on its tables first.\n"
-                        "Until then Skep cannot read those tables, and the exit code is 8.\n\n"
-                        "Example:\n  skepctl upgrade-check /user/hive/warehouse > compact.sql\n",
-                        [](CLI::App& command, auto& options) {
-                          AddWarehouseOptions(command, options.directory, options.only);
-                        });
+  app.Add<UpgradeCheck>(
+      "upgrade-check",
+      "Lists the files with updates or deletes of Hive 2.\n"
+      "It prints the command that upgrades each table, and the exit code is 8.\n\n"
+      "Example:\n  skepctl upgrade-check /user/hive/warehouse\n",
+      [](CLI::App& command, auto& options) {
+        AddWarehouseOptions(command, options.directory, options.only);
+      });
 }
 
 CLI::Option* AddRestOptions(CLI::App& command, iceberg::RestOptions& rest) {

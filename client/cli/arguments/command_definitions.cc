@@ -190,7 +190,8 @@ void DefineWork(const CommandGroup& app) {
       "  skepctl compact sales.orders --type major --wait\n"
       "  skepctl compact '*.*' --due --wait\n"
       "  skepctl compact sales --where 'order_date >= \"2026-10-01\"' --type minor\n"
-      "  skepctl compact sales.orders --type rebalance --buckets 8 --dry-run\n",
+      "  skepctl compact sales.orders --type rebalance --buckets 8 --dry-run\n"
+      "  skepctl compact '*.*' --upgrade\n",
       [](CLI::App& command, auto& options) {
         command.add_option("resource", options.resource, kTargetHelp)
             ->required()
@@ -207,6 +208,7 @@ void DefineWork(const CommandGroup& app) {
             ->type_name("N");
         command.add_option("--order-by", options.order_by, "columns that a rebalance sorts by")
             ->type_name("'A, B DESC'");
+        command.add_flag("--upgrade", options.upgrade, "rewrite Hive 2's files, and wait for that");
         command.add_option("--pool", options.pool, "worker pool; default: the table's")
             ->type_name("POOL");
         command.add_flag("--wait",

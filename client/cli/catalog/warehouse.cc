@@ -152,37 +152,37 @@ absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options) {
   Json reply = {{"tables", report.tables},
                 {"partitions", report.partitions},
                 {"findings", Json::array()},
-                {"unchecked", Json::array()},
-                {"warnings", Json::array()}};
+                {"unchecked", Json::array()}};
   std::string script;
-  for (const client::UpgradeFinding& finding : report.findings) {
+  for (auto next = report.findings.begin(); next != report.findings.end();) {
+    const client::UpgradeFinding& finding = *next++;
     Json files = Json::array();
     for (const std::string& file : finding.files) {
       files.push_back(Printable(file));
-      script += "-- " + Printable(file) + "\n";
+      script += "# " + Printable(file) + "\n";
     }
-    script += Printable(finding.statement) + "\n";
+    if (next == report.findings.end() || next->statement != finding.statement)
+      script += Printable(finding.statement) + "\n";
     reply["findings"].push_back({{"directory", Printable(finding.directory)},
                                  {"statement", Printable(finding.statement)},
                                  {"files", files}});
-  }
-  for (const std::string& message : report.warnings) {
-    run.Warn(message);
-    reply["warnings"].push_back(Printable(message));
   }
   for (const std::string& message : report.unchecked) {
     run.Warn("not checked: " + message);
     reply["unchecked"].push_back(Printable(message));
   }
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, script));
-  run.Say(fmt::format("checked {}: {} needed{}",
+  run.Say(fmt::format("checked {}: {} to upgrade{}",
                       Counted(report.tables, "table"),
-                      Counted(std::ssize(report.findings), "major compaction"),
+                      Counted(std::ssize(report.findings), "partition"),
                       report.findings.empty()
                           ? ""
-                          : "; run them in Hive 2, with no UPDATE, DELETE or MERGE afterwards"));
+                          : "; import the tables and then run these commands, or write upgraded "
+                            "copies with `skepctl compact-dir`. Do not compact them in Hive 2, "
+                            "which loses the rows of _copy_N files and changes some timestamps "
+                            "before 1970"));
   if (!report.unchecked.empty()) return kFailed;
-  return report.findings.empty() && report.warnings.empty() ? kDone : kProblemsFound;
+  return report.findings.empty() ? kDone : kProblemsFound;
 }
 
 }  // namespace skep::cli

@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "client/cli/arguments/resource.h"
 #include "client/cli/arguments/usage.h"
 #include "client/cli/commands.h"
 #include "client/cli/compaction/compaction_text.h"
 #include "client/cli/compaction/targets.h"
+#include "client/cli/compaction/upgrade.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
 #include "client/cli/output/progress_line.h"
@@ -16,6 +18,7 @@
 #include "storage/base/text.h"
 #include "storage/model/hive/row_order.h"
 #include "storage/model/properties/ownership.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/model/remedy.h"
 
 namespace skep::cli {
@@ -97,6 +100,7 @@ client::CompactionRequest RequestOf(const Batch& batch,
                                     .buckets = static_cast<int32_t>(options.buckets)};
   if (!options.order_by.empty())
     request.properties.emplace(kRebalanceOrderProperty, options.order_by);
+  if (options.upgrade) request.properties.emplace(kUpgradeOverride, "true");
   return request;
 }
 
@@ -143,6 +147,7 @@ class Compaction {
                                              batch.partitions,
                                              PendingCompaction::Joins::kSufficient,
                                              &queue_);
+      if (status.ok()) whole_tables_.insert(batch.table);
       if (status = targets_.PassOver(run_, batch.table, status); !status.ok()) break;
     }
     brief_ = options_.wait && status.ok() && queue_.size() > kMaxListed;
@@ -306,6 +311,7 @@ class Compaction {
     int64_t failed = 0, idle = 0;
     v1::CompactionBytes bytes;
     for (const PendingCompaction& queued : queue_) {
+      if (!queued.succeeded()) whole_tables_.erase(queued.table());
       const bool nothing_to_do = queued.last().nothing_to_do();
       const bool ready = queued.last().state() == kReady;
       const bool fine = queued.succeeded() && (!ready || queued.last().error_message().empty());
@@ -345,6 +351,7 @@ class Compaction {
                          idle,
                          failed,
                          BytesClause(bytes)));
+    if (options_.upgrade) SKEP_RETURN_IF_ERROR(FinishUpgrades(run_, targets_, whole_tables_));
     return failed > 0 ? kFailed : kDone;
   }
 
@@ -375,6 +382,7 @@ class Compaction {
   std::string Reattach() const {
     std::string words = targets_.words + (options_.due ? " --due" : "");
     if (!options_.type.empty()) words += " --type " + AsciiLower(options_.type);
+    if (options_.upgrade) words += " --upgrade";
     if (options_.buckets > 0) words += " --buckets " + std::to_string(options_.buckets);
     if (!options_.order_by.empty()) words += " --order-by " + ShellWord(options_.order_by);
     if (!options_.pool.empty()) words += " --pool " + ShellWord(options_.pool);
@@ -390,13 +398,17 @@ class Compaction {
   std::vector<PendingCompaction> queue_;
   std::vector<PendingCompaction>
       outdone_;  // those that did less than was asked for, and have ended
+  std::set<TableName> whole_tables_;  // of which no compaction was refused or has failed
   bool cleaner_ = true;
   bool brief_ = false;
 };
 
 }  // namespace
 
-absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
+absl::StatusOr<int> RunCommand(Run& run, const Compact& given) {
+  Compact options = given;
+  options.wait |= options.upgrade;
+  if (options.upgrade && options.type.empty()) options.type = "major";
   const std::string type = AsciiLower(options.type);
   if (type.empty() && !options.due)
     return UsageError("give --type major, minor or rebalance, or --due", {{"field", "type"}});
@@ -408,11 +420,13 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& options) {
         {{"field", "buckets"}});
   }
   SKEP_ASSIGN_OR_RETURN(Targets targets, FindTargets(run, options.resource, options.where));
+  if (options.upgrade) SKEP_RETURN_IF_ERROR(ChooseTablesToUpgrade(options, targets));
   SKEP_ASSIGN_OR_RETURN(const auto batches,
                         (options.due ? DueBatches : AllBatches)(run, targets, type));
   if (batches.empty()) {
     SKEP_RETURN_IF_ERROR(targets.CheckTransactional());
     const std::string none = targets.words + (options.due ? " has nothing due"
+                                              : options.upgrade ? " has no files of Hive 2"
                                               : targets.conditions.empty()
                                                   ? " has no partitions"
                                                   : " matches no partition");

@@ -53,10 +53,10 @@ struct ImportedTable {
   RegisteredTable found = {};  // if imported
 };
 
-// A table or partition with update or delete events of Hive 2, which Hive 3 and Skep cannot read.
+// A table or partition with update or delete events of Hive 2, which Hive 3 and Trino cannot read.
 struct UpgradeFinding {
   std::string directory;
-  std::string statement;  // for Hive 2: ALTER TABLE … COMPACT 'major';
+  std::string statement;  // the command that upgrades its table, once that is registered
   std::vector<std::string> files;
 };
 
@@ -65,8 +65,6 @@ struct UpgradeReport {
   int64_t partitions = 0;  // a table without partitions counts as one
   std::vector<UpgradeFinding> findings;
   std::vector<std::string> unchecked;  // one message for each place that could not be judged
-  // One message for each base that Hive 3 reads and Skep does not, which no compaction changes.
-  std::vector<std::string> warnings;
 };
 
 // Needs no server and changes nothing. The arguments are as in ImportOptions.

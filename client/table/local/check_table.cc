@@ -204,6 +204,8 @@ class TableChecker {
       SKEP_ASSIGN_OR_RETURN(const auto batch, reader->Next());
       if (batch == nullptr) return absl::OkStatus();
       for (size_t i = 0; runs != nullptr && i < batch->row_id.size(); ++i) {
+        // A change of the first layout repeats the id of its row.
+        if (file.has_changes && batch->operation[i] != table::kInsertOperation) continue;
         const orc::AcidKey key{batch->original_write_id[i], batch->bucket[i], batch->row_id[i]};
         const bool continues =
             !runs->empty() && runs->back().file == &file && key.row_id > 0 &&

@@ -51,7 +51,7 @@ struct DumpReport {
 // column=value. Memory: the lines of one partition (they are sorted).
 //
 // Errors: kInvalidRequest (a list or DDL that contradicts itself or does not parse),
-// kNotEnoughHistory (S-8), kLegacyLayout, kNotSupported (formats, unclear schema changes),
+// kNotEnoughHistory (S-8), kNotSupported (formats, unclear schema changes),
 // kTableNotTransactional by the DDL; kMalformedDirectory, kCorruptFile, kValueOutOfRange; NOT_FOUND
 // where there is no such directory. Lines of partitions before the one that fails were called.
 absl::StatusOr<DumpReport> Dump(fs::FileSystem& fs,

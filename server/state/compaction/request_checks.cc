@@ -14,6 +14,7 @@
 #include "storage/model/properties/internal_keys.h"
 #include "storage/model/properties/known_properties.h"
 #include "storage/model/properties/ownership.h"
+#include "storage/model/properties/upgrade_mark.h"
 
 namespace skep::state {
 namespace {
@@ -51,6 +52,7 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Option
 
 absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properties overrides) {
   overrides.erase(kMergeAfterProperty);
+  if (type == CompactionType::kMajor) overrides.erase(kUpgradeOverride);
   if (overrides.empty()) return absl::OkStatus();
   if (table.kind != TableKind::kFullAcid) {
     return TableMayNot(table.name,
@@ -81,6 +83,8 @@ absl::Status CheckCompactionRequest(const State::Impl& s,
                                     const EnqueueCompaction& command) {
   if (!IsTransactional(table.kind)) return NotTransactional(table.name, "compact");
   SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(table, "compact"));
+  if (!command.properties.contains(kUpgradeOverride))
+    SKEP_RETURN_IF_ERROR(CheckUpgraded(table, "compact"));
   // Hive's cleaner would take the output for committed, and remove its inputs.
   if (const auto hive = table.properties.find(kUnfinishedPromotionProperty);
       hive != table.properties.end()) {

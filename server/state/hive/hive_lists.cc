@@ -5,6 +5,8 @@
 
 #include "server/state/errors.h"
 #include "server/state/impl.h"
+#include "storage/base/status_macros.h"
+#include "storage/model/properties/upgrade_mark.h"
 
 namespace skep::state {
 
@@ -12,6 +14,7 @@ absl::StatusOr<WriteIdSnapshot> HiveClients::WriteIdsUnder(TableId table,
                                                            const ValidIds& txns) const {
   const Impl& s = *impl_;
   const TableRow& row = *s.registry.Find(table);
+  SKEP_RETURN_IF_ERROR(CheckEngineMayRead(row, txns));
   ++impl_->reads[table];
   // The reply waits for the open unit, so the list includes it.
   WriteIdSnapshot list{.table = row.name, .table_id = table, .seq = s.published};

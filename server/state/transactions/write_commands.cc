@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/properties/ownership.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/model/values/partition_value.h"
 
 namespace skep::state {
@@ -43,6 +44,7 @@ absl::StatusOr<AllocatedWriteIds> State::Allocate(const AllocateWriteIds& comman
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn->row, command.table));
     if (!IsTransactional(row->kind)) return NotTransactional(row->name, "get a write id of");
     SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(*row, "write to"));
+    SKEP_RETURN_IF_ERROR(CheckUpgraded(*row, "write to"));
     if (!command.declares_partitions || !files().ConditionOf(row->id).writes_by_partition)
       SKEP_RETURN_IF_ERROR(s.CheckNotSuspended(row->id));
     if (txn->write_ids.Of(row->id).is_none() && IsTrue(row->properties, kReadOnlyProperty)) {

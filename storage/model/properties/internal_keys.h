@@ -47,6 +47,12 @@ inline constexpr char kUnfinishedProperty[] = "_meta.unfinished";
 inline constexpr char kUnfinishedCreation[] = "creation";
 inline constexpr char kUnfinishedConversion[] = "conversion";
 
+// Registration sets this on a table with files of Hive 2, and its upgrade unsets it. The values are
+// in upgrade_mark.h.
+inline constexpr char kUpgradePendingProperty[] = "_meta.upgrade.pending";
+// A transaction that began after the table had left the first layout.
+inline constexpr char kUpgradeTxnProperty[] = "_meta.upgrade.txn";
+
 // -- streams and copies
 
 inline constexpr std::string_view kStreamPositionPrefix = "_meta.ingest.";  // and a source
@@ -97,6 +103,8 @@ inline constexpr InternalKey kInternalKeys[] = {
     {kUndoneWritesProperty, PropertyWriter::kCommit},
     {kDroppedColumnsProperty, PropertyWriter::kCommit},
     {kUnfinishedProperty, PropertyWriter::kCommand},
+    {kUpgradePendingProperty, PropertyWriter::kCommand},
+    {kUpgradeTxnProperty, PropertyWriter::kCommand, false, false},
     {kHiveViewSourcesProperty, PropertyWriter::kServer},
     {"skep.view.", PropertyWriter::kServer, false, false},
     {"_meta.view.", PropertyWriter::kServer, false, false},

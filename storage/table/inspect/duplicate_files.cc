@@ -39,7 +39,9 @@ absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceF
   const bool suspicious =
       std::ranges::adjacent_find(inserts, FromSameStatement) != inserts.end() ||
       std::ranges::any_of(inserts, [](const SourceFile& f) { return !f.dir && !f.synthetic; });
-  std::map<orc::AcidKey, const SourceFile*> seen;
+  // An update of the first layout repeats the id of its row, so there only its own directory
+  // counts.
+  std::map<std::pair<std::string_view, orc::AcidKey>, const SourceFile*> seen;
   for (const SourceFile& file : inserts) {
     if (file.tail->rows == 0) continue;
     std::optional<orc::AcidKey> key = FirstRowIdFromTail(file);
@@ -47,7 +49,8 @@ absl::Status CheckNoDuplicateFiles(fs::FileSystem& fs, const std::vector<SourceF
       SKEP_ASSIGN_OR_RETURN(key, ReadRowId(fs, file, 0));
     }
     if (!key) continue;
-    const auto [other, is_new] = seen.emplace(*key, &file);
+    const auto scope = file.has_changes && file.dir ? file.dir->name : std::string_view();
+    const auto [other, is_new] = seen.emplace(std::pair(scope, *key), &file);
     if (is_new) continue;
     return CorruptError(
         file.path,

@@ -17,7 +17,9 @@
 #include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/storage_properties.h"
-#include "storage/table/file_facts.h"
+#include "storage/model/properties/internal_keys.h"
+#include "storage/model/properties/upgrade_mark.h"
+#include "storage/table/first_layout.h"
 #include "storage/table/inspect/adopted_lists.h"
 #include "storage/table/inspect/field_spelling.h"
 #include "storage/table/inspect/partition_scan.h"
@@ -93,6 +95,7 @@ class ExistingTableScan {
       result_.format = request_.definition->format;
       result_.schema = request_.definition->schema;
       result_.properties = request_.definition->properties;
+      result_.properties.erase(kUpgradePendingProperty);
     }
     if (!IsTransactional(result_.kind)) return std::move(result_);
     SKEP_RETURN_IF_ERROR(ListAll());
@@ -103,6 +106,7 @@ class ExistingTableScan {
     SKEP_RETURN_IF_ERROR(
         NoteUnread(FindFilesOutsidePartitions(fs_, request_.location, directories_)));
     SKEP_RETURN_IF_ERROR(CheckFiles());
+    MarkForUpgrade();
     if (unread_ > kMaxUnreadNotes) {
       Note(fmt::format("{} more files are not read; skepctl check lists them all.",
                        unread_ - kMaxUnreadNotes));
@@ -356,7 +360,15 @@ class ExistingTableScan {
     visibility_ = {ParseTxnList(request_.valid_txns).value_or(AllTxnsVisible())};
   }
 
+  // Which kinds of full-ACID files there are.
+  struct Writers {
+    bool first_layout = false;
+    bool hive2 = false;
+    bool later = false;
+  };
+
   struct PartitionFiles {
+    Writers writers;
     acid::Selection selection;
     std::vector<UnreadFile> unread;
     FileSizes found;
@@ -386,10 +398,29 @@ class ExistingTableScan {
     files.found.merge(MissedFiles(dir, files.selection, write_ids, visibility));
     for (const auto& [bucket, of_bucket] : files.sources) {
       for (const auto* list : {&of_bucket.inserts, &of_bucket.deletes}) {
-        for (const SourceFile& file : *list) SKEP_RETURN_IF_ERROR(CheckNoLegacyEvents(fs_, file));
+        for (const SourceFile& file : *list) {
+          files.writers.first_layout |= file.first_layout;
+          if (file.tail->rows == 0 || (file.synthetic && !file.dir)) continue;
+          SKEP_ASSIGN_OR_RETURN(const bool is_old, IsFileOfHive2(fs_, file));
+          (is_old ? files.writers.hive2 : files.writers.later) = true;
+        }
       }
     }
     return absl::OkStatus();
+  }
+
+  void MarkForUpgrade() {
+    if (!writers_.first_layout && !writers_.hive2) return;
+    result_.properties[kUpgradePendingProperty] =
+        writers_.first_layout ? kUpgradeRequired
+                              : std::to_string(writers_.later ? 0 : write_ids_.ids.high);
+    Note(fmt::format("It has {} until `{}` has run.",
+                     writers_.first_layout ? "updates or deletes of Hive 2, so it is read-only and "
+                                             "engines cannot read it"
+                                           : "files of Hive 2, which Trino cannot read",
+                     UpgradeCommand(request_.name)));
+    if (writers_.first_layout && observer_ != nullptr)
+      observer_->OnProblem(UpgradeFirst(request_.name, "write to or serve"));
   }
 
   absl::Status CheckFiles() {
@@ -407,6 +438,9 @@ class ExistingTableScan {
         const auto& [partition, listing] = listings_[first + i];
         PartitionFiles& files = group[i];
         SKEP_RETURN_IF_ERROR(NoteUnread(files.unread));
+        writers_.first_layout |= files.writers.first_layout;
+        writers_.hive2 |= files.writers.hive2;
+        writers_.later |= files.writers.later;
         if (observer_ != nullptr) {
           observer_->OnPartition(
               {partition, listing, files.selection, files.found, write_ids_, visibility_});
@@ -493,6 +527,7 @@ class ExistingTableScan {
   TableListings listings_;
   WriteIdSnapshot write_ids_;
   acid::Visibility visibility_;
+  Writers writers_;
   size_t unread_ = 0;
   size_t file_count_ = 0;
 };

@@ -61,7 +61,8 @@ struct ScannedPartition {
 };
 
 // With one of these, a scan goes on after a problem wherever it can, and its result is good only
-// for its kind, format, schema and notes. It is called on the scan's own thread.
+// for its kind, format, schema and notes. It also hears of a table that needs an upgrade, as
+// kLegacyLayout. It is called on the scan's own thread.
 class ScanObserver {
  public:
   virtual ~ScanObserver() = default;
@@ -72,7 +73,6 @@ class ScanObserver {
 // Errors:
 //   kInvalidRequest      a list that does not fit the directory, a location that is no directory,
 //                        or no list although a write on disk is known not to have committed
-//   kLegacyLayout        Hive 2's update events (RW-3)
 //   kMalformedDirectory  names or places that the layout does not have; partitions beside data
 //   kNotSupported        no definition, and the files leave format, kind or columns in doubt
 //   kTableNotTransactional  a definition of a managed table with `transactional`=`false`

@@ -124,7 +124,12 @@ absl::StatusOr<FileSchema> SchemaInference::Infer() const {
         "holds plain rows and no file holds ACID events, so the table may be insert-only");
   }
   const Evidence& source = live_.newest ? live_ : all;
-  const FileSchema& newest = *source.newest;
+  FileSchema newest = *source.newest;
+  for (const FileSchema& file : schemas_) {
+    if (!source.newest_is_loaded && file.columns.size() == newest.columns.size() &&
+        ColumnNamingOf(file.columns) > ColumnNamingOf(newest.columns))
+      newest = file;
+  }
   for (const FileSchema& file : schemas_) {
     const auto mapping = MapWholeFile(file, newest.columns, ColumnMatching::kUnambiguous);
     if (mapping.ok() && !mapping->evolved()) continue;

@@ -99,6 +99,10 @@ class OldFiles {
       if (hitting.empty()) continue;
       victims.emplace_back(piece).victims = std::make_shared<const Files>(std::move(hitting));
       victims.back().deletes = earlier;
+      if (!piece.file.first_layout) continue;
+      Files changes = *piece.deletes;
+      std::ranges::copy(*earlier, std::back_inserter(changes));
+      victims.back().deletes = std::make_shared<const Files>(std::move(changes));
     }
     return absl::OkStatus();
   }
