@@ -8,8 +8,11 @@
 #include "client/catalog/export_table.h"
 #include "client/catalog/hive_export.h"
 #include "client/catalog/table_spec.h"
+#include "client/catalog/table_survey.h"
 #include "client/catalog/warehouse_layout.h"
 #include "client/ddl/transcript.h"
+#include "client/session/session_impl.h"
+#include "client/table/local/ddl_columns.h"
 #include "skep/session.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
@@ -28,29 +31,41 @@ using Outcome = ImportedTable::Outcome;
 
 class WarehouseImport {
  public:
-  WarehouseImport(Session& session, const ImportOptions& options)
-      : session_(session), options_(options) {}
+  explicit WarehouseImport(const ImportOptions& options) : options_(options) {}
 
-  absl::StatusOr<std::vector<ImportedTable>> Run() {
-    SKEP_ASSIGN_OR_RETURN(directories_, FindTableDirectories(fs_, options_.directory));
-    for (const TableDirectory& one : directories_)
-      by_usual_location_[UsualLocation(one.path)].push_back(one.path);
-    for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
-    SKEP_RETURN_IF_ERROR(ReadWriteIds());
-    SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
+  absl::StatusOr<std::vector<TableSurvey>> Survey(const SurveyContext& context) {
+    SKEP_RETURN_IF_ERROR(FindTables());
+    std::vector<TableSurvey> surveys(directories_.size());
+    SKEP_RETURN_IF_ERROR(SurveyInParallel(context, surveys.size(), [&](size_t i) {
+      surveys[i] = SurveyTable(context, directories_[i]);
+      return absl::OkStatus();
+    }));
+    for (const ImportedTable& entry : report_) {
+      const absl::StatusOr<TableName> name = ParseTableName(entry.name);
+      if (name.ok())
+        surveys.push_back({.name = *name, .obstacles = {{Step::kGiveDdl, entry.reason}}});
+    }
+    std::ranges::stable_sort(surveys, {}, &TableSurvey::name);
+    return surveys;
+  }
+
+  absl::StatusOr<std::vector<ImportedTable>> Run(Session& session) {
+    SKEP_RETURN_IF_ERROR(FindTables());
+    SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session.ListTables());
     for (const TableDescription& table : known) {
       registered_.emplace(fs_.Canonical(table.location).value_or(table.location), table);
     }
     for (const TableDirectory& directory : directories_) {
       const TableName name = NameOf(directory);
-      if (directory.status.ok() && !IsSelected(name, options_.only)) continue;
       ImportedTable& entry = report_.emplace_back(ImportedTable{name.ToString(), directory.path});
-      absl::Status status = directory.status.ok() ? Import(name, entry) : directory.status;
+      absl::Status status = directory.status.ok() ? Import(session, name, entry) : directory.status;
       if (absl::IsUnavailable(status)) return status;
       if (status.ok()) continue;
       const bool plain = ReasonOf(status) == ErrorReason::kTableNotTransactional;
       entry.outcome = plain ? Outcome::kSkipped : Outcome::kFailed;
       entry.reason = MessageOf(status);
+      if (options_.dry_run && !plain)
+        AddOtherObstacles(SurveyTable({fs_, session.impl().clock()}, directory), entry);
     }
     if (report_.empty()) {
       return absl::NotFoundError("found no table in " + Printable(options_.directory) +
@@ -61,6 +76,19 @@ class WarehouseImport {
   }
 
  private:
+  // Leaves the selected ones in `directories_`.
+  absl::Status FindTables() {
+    SKEP_ASSIGN_OR_RETURN(directories_, FindTableDirectories(fs_, options_.directory));
+    for (const TableDirectory& one : directories_)
+      by_usual_location_[UsualLocation(one.path)].push_back(one.path);
+    for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
+    SKEP_RETURN_IF_ERROR(ReadWriteIds());
+    std::erase_if(directories_, [&](const TableDirectory& one) {
+      return one.status.ok() && !IsSelected(NameOf(one), options_.only);
+    });
+    return absl::OkStatus();
+  }
+
   TableName NameOf(const TableDirectory& directory) const {
     const auto ddl = definitions_.find(directory.path);
     if (ddl == definitions_.end()) return directory.name;
@@ -131,7 +159,7 @@ class WarehouseImport {
 
   // NAME and NAME.vN do not show which was dropped or renamed, and which is the table.
   absl::Status CheckNoRival(const std::string& location) {
-    for (const std::string& other : by_usual_location_[UsualLocation(location)]) {
+    for (const std::string& other : by_usual_location_.at(UsualLocation(location))) {
       if (other == location || fs::IsCopyOfMove(fs_, other) ||
           registered_.contains(fs_.Canonical(other).value_or(other)) ||
           !table::HasAcidDirectory(fs_, other).value_or(true))
@@ -146,12 +174,8 @@ class WarehouseImport {
     return absl::OkStatus();
   }
 
-  absl::Status Import(const TableName& name, ImportedTable& entry) {
-    RegisterSpec spec{
-        .location = entry.location, .txns = options_.txns, .dry_run = options_.dry_run};
-    if (const auto ddl = definitions_.find(entry.location); ddl != definitions_.end()) {
-      SKEP_ASSIGN_OR_RETURN(spec.definition, TableSpecOf(ddl->second));
-    }
+  absl::Status Import(Session& session, const TableName& name, ImportedTable& entry) {
+    SKEP_ASSIGN_OR_RETURN(RegisterSpec spec, SpecOf(entry.location));
     const auto known = registered_.find(fs_.Canonical(entry.location).value_or(entry.location));
     if (known != registered_.end()) {
       entry.name = known->second.name.ToString();
@@ -163,27 +187,69 @@ class WarehouseImport {
             "and import it again.");
       return absl::OkStatus();
     }
+    SKEP_RETURN_IF_ERROR(Complete(name, spec));
+    SKEP_ASSIGN_OR_RETURN(entry.found, session.RegisterTable(spec));
+    entry.outcome = Outcome::kImported;
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<RegisterSpec> SpecOf(const std::string& location) const {
+    RegisterSpec spec{.location = location, .txns = options_.txns, .dry_run = options_.dry_run};
+    if (const auto ddl = definitions_.find(location); ddl != definitions_.end()) {
+      SKEP_ASSIGN_OR_RETURN(spec.definition, TableSpecOf(ddl->second));
+      spec.definition->inherited = true;
+    }
+    return spec;
+  }
+
+  // For a table that is not registered yet.
+  absl::Status Complete(const TableName& name, RegisterSpec& spec) {
     if (!spec.definition) {
-      SKEP_ASSIGN_OR_RETURN(const bool acid, table::HasAcidDirectory(fs_, entry.location));
+      SKEP_ASSIGN_OR_RETURN(const bool acid, table::HasAcidDirectory(fs_, spec.location));
       if (!acid) {
         return MakeError(
             ErrorReason::kTableNotTransactional,
             "it has no base or delta; if it is transactional or external, give its DDL");
       }
-      SKEP_RETURN_IF_ERROR(CheckNoRival(entry.location));
+      SKEP_RETURN_IF_ERROR(CheckNoRival(spec.location));
     }
     absl::StatusOr<TableName> valid = MakeTableName(name.database, name.table);
     if (!valid.ok()) return Annotate(valid.status(), "give its DDL with a name and a LOCATION");
     spec.name = *std::move(valid);
     if (const auto list = write_ids_.find(name); list != write_ids_.end())
       spec.write_ids = list->second;
-    if (spec.definition) spec.definition->inherited = true;
-    SKEP_ASSIGN_OR_RETURN(entry.found, session_.RegisterTable(spec));
-    entry.outcome = Outcome::kImported;
     return absl::OkStatus();
   }
 
-  Session& session_;
+  // Thread-safe.
+  TableSurvey SurveyTable(const SurveyContext& context, const TableDirectory& directory) {
+    TableSurvey survey{NameOf(directory), directory.path};
+    absl::StatusOr<RegisterSpec> spec =
+        directory.status.ok() ? SpecOf(directory.path) : directory.status;
+    const absl::Status complete = spec.ok() ? Complete(survey.name, *spec) : spec.status();
+    if (!complete.ok()) {
+      survey.AddObstacle(complete);
+      if (!MakeTableName(survey.name.database, survey.name.table).ok() && directory.status.ok())
+        survey.obstacles.back().step = Step::kGiveDdl;
+    }
+    if (!spec.ok() || ReasonOf(complete) == ErrorReason::kTableNotTransactional ||
+        (!complete.ok() && survey.obstacles.back().step == Step::kMakeReadable))
+      return survey;
+    table::RegisterScanRequest request{
+        survey.name, directory.path, {}, spec->write_ids, spec->txns};
+    if (spec->definition) {
+      const ddl::CreateTable& ddl = definitions_.at(directory.path);
+      const Bucketing buckets{ddl.bucketing.columns, ddl.bucketing.bucket_count};
+      request.definition = {
+          {ColumnsOfDdl(ddl).value_or(ddl.columns), ddl.partition_columns, buckets},
+          ddl.format,
+          ddl.RegistryProperties()};
+      if (ddl.external) request.definition->properties["EXTERNAL"] = "TRUE";
+    }
+    SurveyFiles(context, request, survey);
+    return survey;
+  }
+
   const ImportOptions& options_;
   fs::UriFileSystem fs_;
   std::vector<TableDirectory> directories_;
@@ -195,6 +261,11 @@ class WarehouseImport {
 };
 
 }  // namespace
+
+absl::StatusOr<std::vector<TableSurvey>> SurveyWarehouse(const SurveyContext& context,
+                                                         const ImportOptions& options) {
+  return WarehouseImport(options).Survey(context);
+}
 
 absl::StatusOr<std::vector<ImportedTable>> Session::Import(const ImportOptions& options) {
   fs::UriFileSystem file_system;
@@ -215,7 +286,7 @@ absl::StatusOr<std::vector<ImportedTable>> Session::Import(const ImportOptions& 
                       : " is not an export, so its tables keep their names and places"),
         {{"field", "directory"}});
   }
-  if (!exported) return WarehouseImport(*this, options).Run();
+  if (!exported) return WarehouseImport(options).Run(*this);
   SKEP_ASSIGN_OR_RETURN(const auto manifest, ReadExportManifest(file_system, options.directory));
   SKEP_ASSIGN_OR_RETURN(ImportedTable table, ImportExport(*this, manifest, options));
   return std::vector<ImportedTable>{std::move(table)};

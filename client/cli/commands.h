@@ -38,6 +38,7 @@ absl::StatusOr<int> RunCommand(Run& run, const CreateDatabase& options);
 absl::StatusOr<int> RunCommand(Run& run, const DropDatabase& options);
 absl::StatusOr<int> RunCommand(Run& run, const Export& options);
 absl::StatusOr<int> RunCommand(Run& run, const Import& options);
+absl::StatusOr<int> RunCommand(Run& run, const Assess& options);
 absl::StatusOr<int> RunCommand(Run& run, const UpgradeCheck& options);
 absl::StatusOr<int> RunCommand(Run& run, const ReadSplits& options);
 absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options);

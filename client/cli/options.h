@@ -253,6 +253,9 @@ struct Import {
   std::string location;
   hive::ConnectionOptions metastore;  // instead of the directory
 };
+struct Assess : Import {
+  std::string html;
+};
 struct UpgradeCheck {
   std::string directory;
   std::vector<std::string> only;
@@ -444,6 +447,7 @@ using Command = std::variant<Status,
                              DropDatabase,
                              Export,
                              Import,
+                             Assess,
                              UpgradeCheck,
                              ReadSplits,
                              Read,

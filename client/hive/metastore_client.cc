@@ -159,6 +159,7 @@ absl::Status MetastoreClient::Call(std::string_view method,
                                    const std::function<void(Stub&)>& call) {
   if (link_ != nullptr && link_->connection.IsStale()) link_.reset();
   if (link_ == nullptr) SKEP_RETURN_IF_ERROR(Connect());
+  ++calls_;
   try {
     call(link_->stub);
     return absl::OkStatus();
@@ -432,6 +433,11 @@ absl::Status MetastoreClient::Abort(TxnId txn) {
   request.__set_txnid(txn.value());
   absl::Status status = Call("abort_txn", [&](Stub& stub) { stub.abort_txn(request); });
   return ReasonOf(status) == ErrorReason::kNoSuchTxn ? absl::OkStatus() : status;
+}
+
+absl::StatusOr<std::vector<TxnInfo>> MetastoreClient::ListTxns() {
+  SKEP_ASSIGN_OR_RETURN(auto info, Get("get_open_txns_info", &Stub::get_open_txns_info));
+  return std::move(info.open_txns);
 }
 
 absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxnsOfHive2() {

@@ -41,6 +41,9 @@ class MetastoreClient {
   explicit MetastoreClient(ConnectionOptions options);
   ~MetastoreClient();
 
+  // How many calls have been made.
+  int64_t calls() const { return calls_; }
+
   absl::StatusOr<std::string> Version();
   absl::StatusOr<std::string> ConfigValue(const std::string& name, const std::string& fallback);
 
@@ -91,6 +94,8 @@ class MetastoreClient {
   absl::Status Abort(TxnId txn);
   // Includes read-only transactions.
   absl::StatusOr<TxnSnapshot> GetTxns();
+  // The open and the aborted ones, as SHOW TRANSACTIONS has them.
+  absl::StatusOr<std::vector<TxnInfo>> ListTxns();
   // Known once GetTxns has answered. Hive 2 has no write ids: it names directories by transactions,
   // so a table's list is that of those, less the open ones that write elsewhere.
   bool is_hive2() const { return is_hive2_; }
@@ -147,6 +152,7 @@ class MetastoreClient {
   std::unique_ptr<Link> link_;  // null while disconnected
   size_t preferred_ = 0;        // the address to try first
   bool is_hive2_ = false;
+  int64_t calls_ = 0;
 };
 
 }  // namespace skep::hive

@@ -67,7 +67,7 @@ absl::StatusOr<std::set<TableId>> SealFences(Cutover& c,
 
 }  // namespace
 
-absl::Status Cutover::CheckVersion() {
+absl::Status CheckFenceHolds(hive::MetastoreClient& metastore) {
   SKEP_ASSIGN_OR_RETURN(const std::string version, metastore.Version());
   if (!hive::IsCdp(version)) return absl::OkStatus();
   return MakeError(

@@ -19,6 +19,9 @@
 
 namespace skep::client {
 
+// Errors: kNotSupported for a metastore on which the fence might not hold.
+absl::Status CheckFenceHolds(hive::MetastoreClient& metastore);
+
 // What both directions share. Thread-compatible.
 struct Cutover {
   Session& session;
@@ -36,8 +39,6 @@ struct Cutover {
     warn(text);
   }
 
-  // Errors: kNotSupported for a metastore on which the fence might not hold.
-  absl::Status CheckVersion();
   absl::StatusOr<std::unique_ptr<Transaction>> Begin() const;
   // Lists every table.
   absl::StatusOr<std::vector<ReplicatedTable>> RunRound() const;

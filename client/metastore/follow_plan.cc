@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "client/catalog/table_survey.h"
 #include "client/session/partition_storage.h"
 #include "client/session/session_impl.h"
 #include "proto/wire/catalog_wire.h"
@@ -256,6 +257,7 @@ class FollowPlanner {
       plan_.report.push_back({row.name, FollowOutcome::kUnchanged});
       return absl::OkStatus();
     }
+    if (replica == nullptr) warnings_[row.name] = WhyRowsAreUnreadable(context_.fs, row);
     plan_.report.push_back(
         {.name = row.name,
          .outcome = replica != nullptr ? FollowOutcome::kUpdated : FollowOutcome::kCreated,

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -27,6 +28,8 @@ class MetastoreFollower {
   // were. The first round, and one in each hour, lists every table; the others only those that the
   // metastore shows to have changed.
   absl::StatusOr<std::vector<ReplicatedTable>> RunRound();
+  // For the next rounds.
+  void Choose(TableChoice tables) { options_.tables = std::move(tables); }
   // Call it about once a second between rounds.
   void Poll() { hold_.Poll(); }
 
@@ -42,7 +45,7 @@ class MetastoreFollower {
   Session& session_;
   fs::FileSystem& fs_;
   const std::string address_;
-  const ReplicationOptions options_;
+  ReplicationOptions options_;
   hive::MetastoreClient metastore_;
   CleanerHold hold_;
   std::optional<MonoTime> listed_all_;

@@ -33,7 +33,7 @@ class HiveFailback {
 
   absl::StatusOr<std::vector<TableName>> Run(
       const std::function<absl::Status(const std::string&)>& wait) {
-    SKEP_RETURN_IF_ERROR(c_.CheckVersion());
+    SKEP_RETURN_IF_ERROR(CheckFenceHolds(c_.metastore));
     SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
     SKEP_RETURN_IF_ERROR(Choose());
     absl::StatusOr<std::vector<TableName>> handed = HandBack(wait);

@@ -7,6 +7,7 @@
 #include "client/metastore/fence.h"
 #include "client/metastore/follow_plan.h"
 #include "client/metastore/hive_definition.h"
+#include "client/metastore/hive_survey.h"
 #include "client/metastore/table_import.h"
 #include "client/session/definitions.h"
 #include "client/session/registration.h"
@@ -28,7 +29,7 @@ class HivePromotion {
       : c_(cutover), database_(cutover.options.tables.names.front().database) {}
 
   absl::StatusOr<std::vector<TableInfo>> Run() && {
-    SKEP_RETURN_IF_ERROR(c_.CheckVersion());
+    SKEP_RETURN_IF_ERROR(CheckFenceHolds(c_.metastore));
     SKEP_ASSIGN_OR_RETURN(owner_, FenceNameOf(c_.session));
     SKEP_RETURN_IF_ERROR(RenewFences());
     SKEP_RETURN_IF_ERROR(Check());
@@ -78,11 +79,7 @@ class HivePromotion {
                                                    const TxnSnapshot& txns) {
     SKEP_RETURN_IF_ERROR(c_.options.poll());
     TableRow row = table.catalog.row;
-    // Behind a fence, Hive could drop neither it nor its sources.
-    if (IsHiveView(row.properties))
-      return CannotMove(
-          row.name,
-          "it is a materialized view; drop it in Hive, and create it again in Skep afterwards");
+    if (IsHiveView(row.properties)) return CannotMove(row.name, kWhyViewStays);
     if (!IsTransactional(row.kind)) return v1::InspectTableResponse();
     row.properties[kFollowedMetastoreProperty] = c_.connection.uris;
     v1::InspectTableRequest inspect;
@@ -170,6 +167,12 @@ class HivePromotion {
     ReportLateWrites(round, hive);
     SKEP_RETURN_IF_ERROR(WarnOfWayBack());
     SKEP_RETURN_IF_ERROR(WarnOfBrokenViews(c_, promoted_));
+    if (obstacles.ToStatus().ok()) return absl::OkStatus();
+    // The round and the server name only the first of each table.
+    SKEP_ASSIGN_OR_RETURN(
+        const auto surveys,
+        SurveyMetastore({c_.fs, c_.session.impl().clock()}, c_.metastore, c_.options.tables));
+    obstacles.AddOthers(surveys);
     return obstacles.ToStatus();
   }
 

@@ -8,15 +8,16 @@
 
 #include "client/catalog/warehouse_layout.h"
 #include "client/metastore/fence.h"
+#include "client/metastore/hive_survey.h"
 #include "client/metastore/table_import.h"
 #include "client/session/session_impl.h"
 #include "proto/hive/attachments.h"
 #include "proto/wire/catalog_wire.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_storage.h"
+#include "storage/remote/uri_file_system.h"
 
 namespace skep::client {
 namespace {
@@ -49,6 +50,7 @@ class MetastoreImport {
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> databases, metastore_.ListDatabases());
     for (const std::string& database : databases) SKEP_RETURN_IF_ERROR(ReadDatabase(database));
     SKEP_RETURN_IF_ERROR(CopyTables());
+    if (dry_run_) SKEP_RETURN_IF_ERROR(NameOtherObstacles());
     SKEP_RETURN_IF_ERROR(CopyFunctions());
     if (only_.empty()) {
       SKEP_ASSIGN_OR_RETURN(const std::set<std::string> others, metastore_.ListOtherObjects());
@@ -117,17 +119,7 @@ class MetastoreImport {
       return MakeError(
           ErrorReason::kAlreadyExists,
           table.name.ToString() + " exists at another location; drop or rename it first");
-    if (table.location.empty()) return absl::OkStatus();
-    auto other = exclusive_.lower_bound(table.location + "/");
-    if (other != exclusive_.end() && !HasPathPrefix(other->first, table.location))
-      other = exclusive_.end();
-    for (std::string up = table.location; other == exclusive_.end() && up != fs::ParentPath(up);
-         up = fs::ParentPath(up))
-      other = exclusive_.find(up);
-    if (other == exclusive_.end()) return absl::OkStatus();
-    return MakeError(ErrorReason::kLocationNotAllowed,
-                     table.location + " overlaps the transactional table " +
-                         other->second.ToString() + "; give it another location in Hive");
+    return CheckNoOverlap(exclusive_, table.location);
   }
 
   absl::Status CopyTable(Pending& pending) {
@@ -163,6 +155,22 @@ class MetastoreImport {
       if (status.ok()) status = table.Finish();
       SKEP_RETURN_IF_ERROR(Record(status, *entry));
     }
+    return absl::OkStatus();
+  }
+
+  // A table's import ends at its first obstacle.
+  absl::Status NameOtherObstacles() {
+    std::map<TableName, ImportedTable*> failed;
+    for (const auto& [table, entry] : pending_) {
+      if (entry->outcome == Outcome::kFailed) failed.emplace(table.row().name, entry);
+    }
+    if (failed.empty()) return absl::OkStatus();
+    fs::UriFileSystem file_system;
+    const TableChoice choice{Transformed(failed, [](const auto& one) { return one.first; })};
+    SKEP_ASSIGN_OR_RETURN(
+        const auto surveys,
+        SurveyMetastore({file_system, session_.impl().clock()}, metastore_, choice));
+    for (const TableSurvey& survey : surveys) AddOtherObstacles(survey, *failed.at(survey.name));
     return absl::OkStatus();
   }
 

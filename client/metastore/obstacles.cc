@@ -100,6 +100,13 @@ absl::Status Obstacles::AddActivity(hive::MetastoreClient& metastore,
                                     const std::set<TableName>& tables) {
   if (tables.empty()) return absl::OkStatus();
   SKEP_RETURN_IF_ERROR(AddWriters(metastore, hive, tables));
+  return AddCompactions(metastore, fs, hive, tables);
+}
+
+absl::Status Obstacles::AddCompactions(hive::MetastoreClient& metastore,
+                                       fs::FileSystem& fs,
+                                       const HiveSnapshot& hive,
+                                       const std::set<TableName>& tables) {
   SKEP_ASSIGN_OR_RETURN(const bool is_hive3, IsHive3(metastore));
   SKEP_ASSIGN_OR_RETURN(const auto entries, metastore.AllCompactions());
   for (const hive::CompactionEntry& entry : entries) {
@@ -123,6 +130,16 @@ absl::Status Obstacles::AddFixedTypes(hive::MetastoreClient& metastore,
         "end that, and set its repl.source.for to '' there");
   }
   return absl::OkStatus();
+}
+
+void Obstacles::AddOthers(const std::vector<TableSurvey>& tables) {
+  const std::string named = JoinText(found_, "\n", MessageOf);
+  for (const TableSurvey& table : tables) {
+    for (const Obstacle& obstacle : table.obstacles) {
+      if (obstacle.stops_promotion() && named.find(obstacle.why) == std::string::npos)
+        Add(table.name, obstacle.why);
+    }
+  }
 }
 
 absl::Status Obstacles::ToStatus() const {

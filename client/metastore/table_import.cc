@@ -36,6 +36,8 @@ namespace {
 constexpr size_t kPartitionsPerCall = 200;
 constexpr size_t kBytesPerCall = 1 << 20;
 
+}  // namespace
+
 // Hive ignores a directory that is not one of its partitions, and Skep would read it. That of an
 // aborted write does no harm.
 absl::Status CheckNoUnlistedRows(const HiveTable& table,
@@ -61,7 +63,29 @@ absl::Status CheckNoUnlistedRows(const HiveTable& table,
                             JoinText(with_rows, ", "))));
 }
 
-}  // namespace
+absl::Status CheckNoOverlap(const std::map<std::string, TableName>& exclusive,
+                            const std::string& location) {
+  if (location.empty()) return absl::OkStatus();
+  auto other = exclusive.lower_bound(location + "/");
+  if (other != exclusive.end() && !HasPathPrefix(other->first, location)) other = exclusive.end();
+  for (std::string up = location; other == exclusive.end() && up != fs::ParentPath(up);
+       up = fs::ParentPath(up))
+    other = exclusive.find(up);
+  if (other == exclusive.end()) return absl::OkStatus();
+  return MakeError(ErrorReason::kLocationNotAllowed,
+                   location + " overlaps the transactional table " + other->second.ToString() +
+                       "; give it another location in Hive");
+}
+
+absl::StatusOr<StoredPartition> PartitionToImport(hive::PartitionCodec& codec,
+                                                  const TableRow& table,
+                                                  const hive::Partition& source,
+                                                  Attachments& attachments) {
+  SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, attachments));
+  SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition.name));
+  SKEP_RETURN_IF_ERROR(CheckPartitionValues(spec, table.schema.partition_columns));
+  return partition;
+}
 
 absl::StatusOr<hive::CatalogTable> DefinitionToImport(const hive::Table& source) {
   const hive::Table unfenced = WithFence(source, "");
@@ -199,9 +223,8 @@ absl::Status TableImport::CopyPartitions(bool store) {
   SKEP_RETURN_IF_ERROR(
       metastore_.ForEachPartition(row().name, [&](const hive::Partition& source) -> absl::Status {
         Attachments own;
-        SKEP_ASSIGN_OR_RETURN(StoredPartition partition, codec.ToCatalog(source, own));
-        SKEP_ASSIGN_OR_RETURN(const PartitionSpec spec, ParsePartition(partition.name));
-        SKEP_RETURN_IF_ERROR(CheckPartitionValues(spec, row().schema.partition_columns));
+        SKEP_ASSIGN_OR_RETURN(StoredPartition partition,
+                              PartitionToImport(codec, row(), source, own));
         listed_.insert(partition.name);
         if (!store || (IsTransactional(row().kind) && !on_disk.contains(partition.name)))
           return absl::OkStatus();

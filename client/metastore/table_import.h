@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -8,7 +9,9 @@
 #include <absl/status/statusor.h>
 
 #include "client/hive/metastore_client.h"
+#include "client/metastore/hive_snapshot.h"
 #include "proto/hive/catalog_table.h"
+#include "proto/hive/partition_codec.h"
 #include "skep/session.h"
 
 namespace skep::v1 {
@@ -23,6 +26,23 @@ absl::StatusOr<bool> IsImportUnfinished(Session& session, const TableName& table
 
 // Looks through a fence. Errors: those of hive::ToCatalog, and of a bad location.
 absl::StatusOr<hive::CatalogTable> DefinitionToImport(const hive::Table& source);
+
+// Appends what goes with the partition to `attachments`. Errors: those of the codec, and of a value
+// that does not fit its column.
+absl::StatusOr<StoredPartition> PartitionToImport(hive::PartitionCodec& codec,
+                                                  const TableRow& table,
+                                                  const hive::Partition& source,
+                                                  Attachments& attachments);
+
+// For the directories of a transactional table that Hive does not list as partitions. Errors:
+// kOperationNotAllowed if Skep would read rows in them.
+absl::Status CheckNoUnlistedRows(const HiveTable& table,
+                                 const TxnSnapshot& txns,
+                                 const std::vector<std::string>& unlisted);
+
+// `exclusive` has the locations of transactional tables. Errors: kLocationNotAllowed.
+absl::Status CheckNoOverlap(const std::map<std::string, TableName>& exclusive,
+                            const std::string& location);
 
 // Copies one table or view with its partitions, statistics and constraints. That takes several
 // calls, so the table is marked until the last, and an import that was cut short can go on. A dry

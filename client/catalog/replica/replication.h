@@ -34,6 +34,7 @@ struct ReplicatedTable {
   int64_t copied_bytes = 0;
   std::string reason = {};  // why it is skipped
   std::string warning = {};
+  std::vector<std::string> obstacles = {};  // that only the dry run of following looks for
 };
 
 // Brings the replicas on `target` to one snapshot of `source`, in one commit. External tables are

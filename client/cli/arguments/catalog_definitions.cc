@@ -94,7 +94,7 @@ void AddWarehouseOptions(CLI::App& command,
   AddList(command, "--only", only, "patterns for DB or DB.TABLE, such as 'sales.order*'");
 }
 
-void AddImportOptions(CLI::App& command, Import& options) {
+void AddSourceOptions(CLI::App& command, Import& options) {
   AddWarehouseOptions(command, options.directory, options.only);
   command
       .add_option(
@@ -105,18 +105,40 @@ void AddImportOptions(CLI::App& command, Import& options) {
           "--write-ids", options.write_ids_file, "a line DB.T:HIGH:MIN_OPEN:OPEN:ABORTED per table")
       ->type_name("FILE");
   command.add_option("--txns", options.txns, "as for register table")->type_name("LIST");
-  command.add_option("--as", options.name, "for an export: its new name")->type_name("DB.TABLE");
-  command.add_option("--location", options.location, "for an export; default: as for a new table")
-      ->type_name("DIR");
   CLI::Option* metastore = hive::AddConnectionFlags(
       command, options.metastore, "Take the tables from this Hive metastore, not a directory");
   command.get_option("directory")->required(false);
-  for (const char* name : {"directory", "--ddl", "--write-ids", "--txns", "--as", "--location"}) {
+  for (const char* name : {"directory", "--ddl", "--write-ids", "--txns"})
     metastore->excludes(name);
-  }
+}
+
+void AddImportOptions(CLI::App& command, Import& options) {
+  AddSourceOptions(command, options);
+  command.add_option("--as", options.name, "for an export: its new name")
+      ->type_name("DB.TABLE")
+      ->excludes("--metastore");
+  command.add_option("--location", options.location, "for an export; default: as for a new table")
+      ->type_name("DIR")
+      ->excludes("--metastore");
+}
+
+void AddAssessOptions(CLI::App& command, Assess& options) {
+  AddSourceOptions(command, options);
+  command.get_option("directory")->description("a warehouse, or a metastore's thrift://HOST:PORT");
+  command.add_option("--html", options.html, "also write the report as a web page")
+      ->type_name("FILE");
 }
 
 void DefineTransfers(const CommandGroup& app) {
+  app.Add<Assess>(
+      "assess",
+      "Tells what Skep can take over from Hive, and what is in the way.\n"
+      "It also reports on Hive's compactions and transactions, and prints the next commands.\n"
+      "It needs no server, and changes nothing. The exit code is 8 if anything needs work.\n\n"
+      "Examples:\n"
+      "  skepctl assess thrift://hms:9083 --html report.html\n"
+      "  skepctl assess /warehouse --only 'sales.*' --json\n",
+      AddAssessOptions);
   app.Add<Import>("import",
                   "Registers a warehouse's tables in place, or copies an export in.\n\nExamples:\n"
                   "  skepctl import /warehouse --ddl ddl/ --dry-run\n"

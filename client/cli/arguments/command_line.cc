@@ -112,7 +112,7 @@ void GroupCommands(CLI::App& app) {
       {"Compactions, transactions and locks", "compact cancel abort release"},
       {"Databases, tables and partitions", "create alter rename set add drop"},
       {"Bringing in and moving tables",
-       "register import export upgrade-check iceberg move replicate promote failback"},
+       "assess register import export upgrade-check iceberg move replicate promote failback"},
       {"Administration", "backup reload handover token convert-config completion man"}};
   for (const auto& [heading, names] : kGroups) {
     for (const std::string_view name : SplitText(names, ' '))

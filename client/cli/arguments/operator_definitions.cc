@@ -120,6 +120,7 @@ void DefineReplicaCommands(const CommandGroup& app) {
       "  skepctl replicate 'sales.*' --metastore thrift://hive:9083 --every 1m\n",
       [](CLI::App& command, auto& options) {
         auto* to = AddTablesAndTarget(command, options, "the server that keeps the replicas");
+        command.get_option("tables")->description("DB.TABLE, DB.* or *.*");
         hive::AddConnectionFlags(command, options.metastore, "Follow this Hive metastore in place")
             ->excludes(to);
         command.add_option("--every", options.every, "repeat until Ctrl-C, such as 1m")
@@ -143,12 +144,12 @@ void DefineReplicaCommands(const CommandGroup& app) {
       "promote",
       "Makes replicas or followed tables this server's own.\n"
       "Replicas are taken as they are now, and their source is not needed.\n"
-      "With --metastore, it takes over one database from Hive, which then cannot use "
-      "it.\n\nExamples:\n"
+      "With --metastore, it takes over whole databases from Hive, which then cannot use "
+      "them.\n\nExamples:\n"
       "  skepctl promote 'sales.*' --endpoint standby:7083\n"
       "  skepctl promote 'sales.*' --metastore thrift://hive:9083\n",
       [](CLI::App& command, auto& options) {
-        command.add_option("tables", options.tables, "DB.TABLE or DB.*")->required();
+        command.add_option("tables", options.tables, "DB.TABLE, DB.* or *.*")->required();
         command.add_flag("--abandon-failback",
                          options.abandon_failback,
                          "although an unfinished failback has yet to bring the last writes");

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,8 @@
 #include "client/cli/repeat.h"
 #include "client/metastore/cutover.h"
 #include "client/metastore/follower.h"
+#include "client/metastore/hive_survey.h"
+#include "client/metastore/promotion_order.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -28,6 +31,7 @@
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
 #include "storage/model/properties/held_properties.h"
+#include "storage/model/properties/ownership.h"
 
 namespace skep::cli {
 namespace {
@@ -40,11 +44,48 @@ absl::StatusOr<TableName> ParseTableOrDatabase(const std::string& text) {
   return TableName{std::move(database), ""};
 }
 
+constexpr char kEveryTable[] = "*.*";
+
+bool IsEveryTable(const std::vector<std::string>& tables) {
+  return std::ranges::count(tables, kEveryTable) > 0;
+}
+
+absl::Status CheckAnyIsChosen(const client::TableChoice& choice) {
+  if (!choice.names.empty()) return absl::OkStatus();
+  return MakeError(ErrorReason::kNoSuchTable,
+                   "*.* names no table that this command could take",
+                   {{"table", kEveryTable}});
+}
+
+// These two give *.* its meaning as of now. A database stays chosen when its tables are gone.
+absl::Status AddDatabases(hive::MetastoreClient& metastore, client::TableChoice& choice) {
+  SKEP_ASSIGN_OR_RETURN(const auto databases, client::ListUserDatabases(metastore));
+  for (const std::string& database : databases) {
+    if (choice.Contains({database, ""})) continue;
+    SKEP_ASSIGN_OR_RETURN(const auto tables, metastore.ListTables(database));
+    if (!tables.empty()) choice.names.push_back({database, ""});
+  }
+  return CheckAnyIsChosen(choice);
+}
+
+absl::Status AddDatabases(client::Session& session,
+                          bool (*counts)(const TableRow&),
+                          client::TableChoice& choice) {
+  SKEP_ASSIGN_OR_RETURN(const auto tables, client::ListReadableTablesAndViews(session));
+  for (const client::TableInfo& table : tables) {
+    const TableName database{table.name.database, ""};
+    if (counts(table) && !choice.Contains(database)) choice.names.push_back(database);
+  }
+  return CheckAnyIsChosen(choice);
+}
+
+// Leaves out *.*.
 absl::StatusOr<client::ReplicationOptions> ReplicationOptionsOf(
     Run& run, const std::vector<std::string>& tables) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   client::ReplicationOptions options{.dry_run = run.global().dry_run, .lock = run.lock_options()};
   for (const std::string& text : tables) {
+    if (text == kEveryTable) continue;
     const absl::StatusOr<TableName> name = ParseTableOrDatabase(text);
     if (!name.ok())
       return UsageError("'" + Printable(text) +
@@ -90,12 +131,16 @@ absl::Status PrintReplication(Run& run,
                        {"copiedBytes", table.copied_bytes}});
     const bool skipped = table.outcome == ReplicaOutcome::kSkipped;
     if (skipped) entries.back()["reason"] = table.reason;
-    if (table.outcome == ReplicaOutcome::kUnchanged || (skipped && only_changes)) continue;
+    if (!table.obstacles.empty()) entries.back()["obstacles"] = table.obstacles;
+    if ((table.outcome == ReplicaOutcome::kUnchanged && table.obstacles.empty()) ||
+        (skipped && only_changes))
+      continue;
     text += fmt::format("{}: {}", table.name.ToString(), word);
     if (skipped) text += ", because " + Printable(table.reason);
     if (table.copied_files > 0)
       text += fmt::format(
           ", {} with {}", Counted(table.copied_files, "file"), FormatBytes(table.copied_bytes));
+    for (const std::string& why : table.obstacles) text += "\n  obstacle: " + why;
     text += "\n";
   }
   if (only_changes && text.empty()) return absl::OkStatus();
@@ -131,6 +176,28 @@ absl::StatusOr<std::unique_ptr<client::Session>> ConnectToTarget(Run& run,
   return run.io().connect(to);
 }
 
+// A round opens no file, and names only the first obstacle of a table. Returns whether there are
+// others that will not pass by themselves.
+absl::StatusOr<bool> AddObstacles(Run& run,
+                                  hive::MetastoreClient& metastore,
+                                  const client::TableChoice& choice,
+                                  std::vector<client::ReplicatedTable>& tables) {
+  SKEP_ASSIGN_OR_RETURN(const auto surveys,
+                        client::SurveyMetastore({run.io().fs, run.io().clock}, metastore, choice));
+  bool found = false;
+  for (const client::TableSurvey& survey : surveys) {
+    const auto table =
+        std::ranges::lower_bound(tables, survey.name, {}, &client::ReplicatedTable::name);
+    if (table == tables.end() || table->name != survey.name) continue;
+    for (const client::Obstacle& one : survey.obstacles) {
+      if (!one.stops_following() || table->reason.find(one.why) != std::string::npos) continue;
+      table->obstacles.push_back(Printable(one.why));
+      found = true;
+    }
+  }
+  return found;
+}
+
 // Between its rounds, the follower has to keep its transactions in Hive open.
 absl::StatusOr<int> FollowMetastore(Run& run,
                                     const Replicate& options,
@@ -139,6 +206,8 @@ absl::StatusOr<int> FollowMetastore(Run& run,
   SKEP_RETURN_IF_ERROR(hive::CheckOptions(options.metastore).status());
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
   client::MetastoreFollower follower(*session, run.io().fs, options.metastore, replication);
+  hive::MetastoreClient metastore(options.metastore);
+  client::TableChoice choice = replication.tables;
   std::optional<MonoTime> due;
   std::map<TableName, std::string> skipped;  // and why
   bool is_left_behind = false;               // any table, in the last round
@@ -147,8 +216,13 @@ absl::StatusOr<int> FollowMetastore(Run& run,
     const MonoTime now = run.io().clock.MonoNow();
     if (due && now < *due) return absl::OkStatus();
     const bool first = !std::exchange(due, now + interval - interval / 100);
-    SKEP_ASSIGN_OR_RETURN(const auto tables, follower.RunRound());
-    is_left_behind = std::ranges::any_of(tables, client::IsLeftBehind);
+    if (IsEveryTable(options.tables)) SKEP_RETURN_IF_ERROR(AddDatabases(metastore, choice));
+    follower.Choose(choice);
+    SKEP_ASSIGN_OR_RETURN(auto tables, follower.RunRound());
+    SKEP_ASSIGN_OR_RETURN(
+        const bool has_obstacles,
+        replication.dry_run ? AddObstacles(run, metastore, choice, tables) : false);
+    is_left_behind = has_obstacles || std::ranges::any_of(tables, client::IsLeftBehind);
     for (const client::ReplicatedTable& table : tables) {
       if (!table.warning.empty()) run.Warn(table.name.ToString() + ": " + table.warning);
       if (table.outcome != ReplicaOutcome::kSkipped) {
@@ -177,19 +251,76 @@ void WarnOfHolds(Run& run, const client::TableInfo& promoted) {
     run.Warn(promoted.name.ToString() + ": " + note);
 }
 
-absl::StatusOr<std::vector<client::TableInfo>> PromoteDatabase(
-    Run& run,
-    client::Session& session,
-    const hive::ConnectionOptions& metastore,
-    const client::ReplicationOptions& options,
-    int* exit_code) {
-  client::Cutover cutover{session, run.io().fs, metastore, options, run.NewWarnings()};
-  run.io().catch_interrupts(true);
-  auto promoted = client::PromoteFromHive(cutover);
-  run.io().catch_interrupts(false);
-  if (cutover.has_problems) *exit_code = kProblemsFound;
-  if (promoted.ok() && promoted->empty()) run.Say("all tables are promoted already");
-  return promoted;
+struct Promotions {
+  std::vector<client::TableInfo> tables;
+  int exit_code = kDone;
+  bool is_refused = false;
+};
+
+// If there are several databases, it prints each one's error. A dry run then goes on.
+absl::StatusOr<Promotions> PromoteEach(Run& run,
+                                       client::Session& session,
+                                       const hive::ConnectionOptions& metastore,
+                                       const client::ReplicationOptions& options,
+                                       const Warnings& warn) {
+  Promotions done;
+  for (const TableName& database : options.tables.names) {
+    client::ReplicationOptions one = options;
+    one.tables = {{database}};
+    client::Cutover cutover{session, run.io().fs, metastore, one, warn};
+    run.io().catch_interrupts(true);
+    const auto promoted = client::PromoteFromHive(cutover);
+    run.io().catch_interrupts(false);
+    if (promoted.ok()) {
+      done.tables.insert(done.tables.end(), promoted->begin(), promoted->end());
+      if (cutover.has_problems && !done.is_refused) done.exit_code = kProblemsFound;
+      continue;
+    }
+    if (options.tables.names.size() == 1) return promoted.status();
+    run.PrintError("promote " + Printable(database.database), promoted.status());
+    done.exit_code = ExitCodeOf(promoted.status());
+    done.is_refused = true;
+    if (!options.dry_run || absl::IsCancelled(promoted.status())) break;
+  }
+  return done;
+}
+
+absl::StatusOr<Promotions> PromoteDatabases(Run& run,
+                                            client::Session& session,
+                                            const Promote& command,
+                                            client::ReplicationOptions options) {
+  if (IsEveryTable(command.tables)) {
+    hive::MetastoreClient metastore(command.metastore);
+    SKEP_RETURN_IF_ERROR(AddDatabases(metastore, options.tables));
+    SKEP_ASSIGN_OR_RETURN(const auto views, client::FindCrossingViews(metastore, {}));
+    const std::set<std::string> all = std::exchange(options.tables, {}).Databases();
+    for (const auto& group : client::OrderForPromotion(all, views)) {
+      for (const std::string& database : group) options.tables.names.push_back({database, ""});
+    }
+  }
+  if (options.tables.names.size() > 1 && !options.dry_run) {
+    client::ReplicationOptions trial = options;
+    trial.dry_run = true;
+    SKEP_ASSIGN_OR_RETURN(const Promotions tried,
+                          PromoteEach(run, session, command.metastore, trial, {}));
+    if (tried.is_refused) return Promotions{.exit_code = tried.exit_code};
+  }
+  auto done = PromoteEach(run, session, command.metastore, options, run.NewWarnings());
+  if (done.ok() && !done->is_refused && done->tables.empty())
+    run.Say("all tables are promoted already");
+  return done;
+}
+
+absl::StatusOr<Promotions> PromoteCopies(Run& run,
+                                         client::Session& session,
+                                         const Promote& command,
+                                         client::ReplicationOptions options) {
+  if (IsEveryTable(command.tables)) {
+    const auto is_replica = [](const TableRow& table) { return Ownership(table).is_replica(); };
+    SKEP_RETURN_IF_ERROR(AddDatabases(session, is_replica, options.tables));
+  }
+  SKEP_ASSIGN_OR_RETURN(auto tables, client::PromoteReplicas(session, run.io().fs, options));
+  return Promotions{std::move(tables)};
 }
 
 absl::StatusOr<int> FailBackToMetastore(Run& run,
@@ -283,7 +414,7 @@ absl::StatusOr<int> FailBackToServer(Run& run,
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
-  SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
+  SKEP_ASSIGN_OR_RETURN(auto replication, ReplicationOptionsOf(run, options.tables));
   std::chrono::milliseconds interval{0};
   if (!options.every.empty()) {
     SKEP_ASSIGN_OR_RETURN(interval, SpanOption(options.every, "--every"));
@@ -298,7 +429,10 @@ absl::StatusOr<int> RunCommand(Run& run, const Replicate& options) {
   SKEP_ASSIGN_OR_RETURN(client::Session* const source, run.streaming_session());
   SKEP_ASSIGN_OR_RETURN(const auto target, ConnectToTarget(run, *source, options));
   bool first = true;
+  const auto is_copied = [](const TableRow& table) { return table.kind != TableKind::kExternal; };
   const auto once = [&]() -> absl::Status {
+    if (IsEveryTable(options.tables))
+      SKEP_RETURN_IF_ERROR(AddDatabases(*source, is_copied, replication.tables));
     SKEP_ASSIGN_OR_RETURN(const auto tables,
                           client::ReplicateTables(*source, *target, run.io().fs, replication));
     return PrintReplication(run, tables, !std::exchange(first, false));
@@ -317,8 +451,9 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   promotion.is_failback = options.abandon_failback;
   const bool from_hive = !options.metastore.uris.empty();
   if (from_hive) SKEP_RETURN_IF_ERROR(hive::CheckOptions(options.metastore).status());
-  if (from_hive && (options.tables.size() != 1 || !options.tables[0].ends_with(".*")))
-    return UsageError("--metastore promotes one whole database; give it as 'DB.*'");
+  if (from_hive && std::ranges::any_of(promotion.tables.names,
+                                       [](const TableName& name) { return !name.table.empty(); }))
+    return UsageError("--metastore promotes whole databases; give each as 'DB.*', or all as '*.*'");
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.streaming_session());
   if (!promotion.dry_run) {
     SKEP_ASSIGN_OR_RETURN(
@@ -330,14 +465,12 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
                                       : "They stop following their source")));
     if (answer == Answer::kNo) return Declined(run, "promoted");
   }
-  int exit_code = kDone;
   SKEP_ASSIGN_OR_RETURN(
-      auto promoted,
-      from_hive ? PromoteDatabase(run, *session, options.metastore, promotion, &exit_code)
-                : client::PromoteReplicas(*session, run.io().fs, promotion));
+      const Promotions promoted,
+      (from_hive ? PromoteDatabases : PromoteCopies)(run, *session, options, promotion));
   Json tables = Json::array();
   std::string text;
-  for (const client::TableInfo& table : promoted) {
+  for (const client::TableInfo& table : promoted.tables) {
     const TableName& name = table.name;
     WarnOfHolds(run, table);
     tables.push_back(name.ToString());
@@ -346,10 +479,11 @@ absl::StatusOr<int> RunCommand(Run& run, const Promote& options) {
   }
   SKEP_RETURN_IF_ERROR(
       PrintReply(run, Json{{"tables", tables}, {"dryRun", promotion.dry_run}}, text));
-  return exit_code;
+  return promoted.exit_code;
 }
 
 absl::StatusOr<int> RunCommand(Run& run, const Failback& options) {
+  if (IsEveryTable(options.tables)) return UsageError("give each database as 'DB.*'");
   SKEP_ASSIGN_OR_RETURN(const auto replication, ReplicationOptionsOf(run, options.tables));
   if (!options.metastore.uris.empty()) return FailBackToMetastore(run, options, replication);
   if (options.target.empty()) return UsageError("give the first site with --to, or --metastore");

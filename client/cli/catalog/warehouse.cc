@@ -1,23 +1,29 @@
-// `import`, `export` and `upgrade-check`.
+// `assess`, `import`, `export` and `upgrade-check`.
 
 #include "skep/warehouse.h"
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 #include <string>
 
 #include <fmt/format.h>
 
 #include "client/cli/arguments/text_file.h"
 #include "client/cli/arguments/usage.h"
+#include "client/cli/assess/page.h"
+#include "client/cli/assess/report.h"
+#include "client/cli/assess/summary.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/cli/output/progress_line.h"
 #include "client/metastore/import_metastore.h"
 #include "storage/base/charset.h"
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/errors.h"
 
 namespace skep::cli {
 namespace {
@@ -60,9 +66,14 @@ absl::StatusOr<client::ImportOptions> ImportOptionsOf(Run& run, const Import& op
   return import;
 }
 
+// A dry run may find several.
+std::vector<std::string> ReasonsOf(const client::ImportedTable& entry) {
+  return Transformed(SplitText(entry.reason, '\n'), Printable);
+}
+
 std::string ImportedText(const client::ImportedTable& entry, const std::string& verb) {
   std::string text = verb + " " + Printable(entry.name.empty() ? entry.location : entry.name);
-  if (!entry.reason.empty()) return text + ": " + Printable(entry.reason) + "\n";
+  if (!entry.reason.empty()) return text + ": " + JoinText(ReasonsOf(entry), "\n  ") + "\n";
   const client::TableDescription& table = entry.found.table;
   if (table.kind == "VIEW") {
     text += " (view)";
@@ -81,7 +92,58 @@ std::string ImportedText(const client::ImportedTable& entry, const std::string& 
   return text;
 }
 
+absl::StatusOr<client::Assessment> AssessSource(Run& run, const Assess& options) {
+  ProgressLine progress(run);
+  const client::SurveyContext context{
+      run.io().fs, run.io().clock, [&](const std::string& text) { progress.Show(text); }};
+  if (!options.metastore.uris.empty())
+    return client::AssessMetastore(context, options.metastore, options.only);
+  SKEP_ASSIGN_OR_RETURN(const client::ImportOptions import, ImportOptionsOf(run, options));
+  SKEP_ASSIGN_OR_RETURN(auto tables, client::SurveyWarehouse(context, import));
+  return client::Assessment{std::move(tables)};
+}
+
+absl::Status WritePage(const std::string& path, const std::string& text) {
+  std::ofstream file(path);
+  if (file << text << std::flush) return absl::OkStatus();
+  return MakeError(ErrorReason::kStorageUnwritable,
+                   Printable(path) + " cannot be written; give --html another local file",
+                   {{"path", path}});
+}
+
 }  // namespace
+
+absl::StatusOr<int> RunCommand(Run& run, const Assess& given) {
+  SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
+  Assess options = given;
+  if (options.directory.starts_with("thrift://")) {
+    if (!options.ddl.empty() || !options.write_ids_file.empty() || !options.txns.empty())
+      return UsageError("--ddl, --write-ids and --txns are for a directory; leave them out");
+    options.metastore.uris = std::exchange(options.directory, "");
+  }
+  if (options.directory.empty() && options.metastore.uris.empty())
+    return UsageError("give a metastore, as in thrift://HOST:9083, or a warehouse's directory");
+  options.directory = run.AbsolutePath(options.directory);
+  options.html = run.AbsolutePath(options.html);
+  if (!options.html.empty() && !run.io().fs.Stat(fs::ParentPath(options.html)).ok())
+    return UsageError("the directory of " + Printable(options.html) + " does not exist; create it");
+  SKEP_ASSIGN_OR_RETURN(const client::Assessment assessment, AssessSource(run, options));
+  if (assessment.tables.empty())
+    return absl::NotFoundError(options.only.empty() ? "found no table" : "no table matches --only");
+  const Json report = MakeReport(assessment, options, run.io().clock.Now());
+  const Output output = run.global().OutputOr(Output::kTable);
+  const std::string summary = SummaryOf(report, /*all_obstacles=*/output == Output::kWide);
+  SKEP_RETURN_IF_ERROR(PrintReply(run, report, summary));
+  if (output != Output::kTable && output != Output::kWide && !run.global().quiet)
+    run.io().err << summary;
+  for (const std::string& what : assessment.unchecked) run.Warn("not checked: " + what);
+  if (!options.html.empty()) {
+    SKEP_RETURN_IF_ERROR(WritePage(options.html, PageOf(report)));
+  } else if (output == Output::kTable) {
+    run.Say("For each table's obstacles, add --html FILE, --json or -o wide.");
+  }
+  return report["needsWork"] == true ? kProblemsFound : kDone;
+}
 
 absl::StatusOr<int> RunCommand(Run& run, const Import& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
@@ -109,7 +171,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Import& options) {
     reply["tables"].push_back({{"table", Printable(entry.name)},
                                {"location", Printable(entry.location)},
                                {"outcome", kOutcomes[outcome]},
-                               {"reason", Printable(entry.reason)},
+                               {"reason", JoinText(ReasonsOf(entry), "\n")},
                                {"kind", entry.found.table.kind},
                                {"partitions", entry.found.partitions},
                                {"notes", entry.found.notes}});

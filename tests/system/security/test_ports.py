@@ -41,7 +41,7 @@ COMMANDS = """status; show transactions; show locks; show compactions; show tabl
     iceberg sync default.pay --to default.copy; move table default.pay warehouse/mine; replicate default.pay --to {endpoint};
     failback default.pay --to {endpoint}; promote default.pay --yes; backup; reload; handover"""
 # These work on files that their user may open.
-OFFLINE = {"read-splits", "dump", "orc", "check", "compact-dir", "upgrade-check", "token", "convert-config", "completion", "man"}
+OFFLINE = {"assess", "read-splits", "dump", "orc", "check", "compact-dir", "upgrade-check", "token", "convert-config", "completion", "man"}
 
 
 def page(connection, path, authorization=None, host="localhost"):
