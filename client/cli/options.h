@@ -162,6 +162,7 @@ struct Compact {
   std::string pool;
   int64_t buckets = 0;   // of a rebalance; 0: as many as there are
   std::string order_by;  // of a rebalance
+  std::string file_size;  // likewise
   bool upgrade = false;
 };
 struct CancelCompactions {

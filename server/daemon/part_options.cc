@@ -64,6 +64,7 @@ std::chrono::milliseconds SweepInterval(const Settings& settings) {
 duties::InitiatorRules ServerRulesOf(const Settings& settings) {
   duties::InitiatorRules rules = InitiatorRulesOf(settings);
   rules.trino = TrinoModeOf(settings);
+  rules.cluster_after = settings.compactor.cluster_after;
   if (!settings.compactor.has_thresholds)
     rules.cost = {settings.compactor.large_partition, settings.compactor.rewrite_interval};
   return rules;

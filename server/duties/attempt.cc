@@ -32,6 +32,14 @@ bool IsRefusal(const absl::Status& status) {
   return reason == ErrorReason::kNotSupported || reason == ErrorReason::kLegacyLayout;
 }
 
+CompactionState OutcomeOf(const absl::Status& error) {
+  const std::string state = MetadataOf(error)["state"];  // if the server has ended the claim
+  if (ReasonOf(error) == ErrorReason::kShuttingDown || state == "INITIATED")
+    return CompactionState::kInitiated;
+  return IsRefusal(error) || state == "REFUSED" ? CompactionState::kRefused
+                                                : CompactionState::kFailed;
+}
+
 bool WillBeResumed(const absl::Status& error) {
   return ReasonOf(error) == ErrorReason::kShuttingDown ||
          (IsClaimLost(error) && MetadataOf(error)["state"] != "CANCELLED");
@@ -200,12 +208,7 @@ void Worker::Attempt::Report(Pacer::Finished finished) {
   finished_ = std::move(finished);
   if (!refusal_.ok()) return GiveUp(CompactionState::kFailed, MessageOf(refusal_));
   if (const absl::Status& error = result_.status(); !error.ok()) {
-    const bool stopped =
-        ReasonOf(error) == ErrorReason::kShuttingDown || MetadataOf(error)["state"] == "INITIATED";
-    return GiveUp(stopped            ? CompactionState::kInitiated
-                  : IsRefusal(error) ? CompactionState::kRefused
-                                     : CompactionState::kFailed,
-                  DescribeFailure(error, row_, request_));
+    return GiveUp(OutcomeOf(error), DescribeFailure(error, row_, request_));
   }
   if (result_->plan.outcome == compact::PlanOutcome::kNothing)
     return GiveUp(CompactionState::kRefused, result_->plan.because, !result_->plan.held_back);
@@ -213,7 +216,8 @@ void Worker::Attempt::Report(Pacer::Finished finished) {
 }
 
 void Worker::Attempt::PreparePublication() {
-  if (request_.naming != OutputNaming::kHive3) {
+  merged_ = clock_.MonoNow();
+  if (request_.waits_for_commit()) {
     for (const std::string& name : result_->outputs) {
       unpublished_.push_back(fs::JoinPath(request_.directory, name));
     }
@@ -274,8 +278,9 @@ void Worker::Attempt::Published(const absl::Status& status, int attempt) {
           "compaction.leftover",
           {{"path", output}, {"error", MessageOf(removed)}});
     }
-    return GiveUp(CompactionState::kFailed, MessageOf(status));
+    return GiveUp(OutcomeOf(status), MessageOf(status));
   }
+  if (ReasonOf(status) == ErrorReason::kTxnOpen) return WaitForWriters(status, attempt);
   // Not known to have happened, and not known not to: asking again is safe, removing anything is
   // not.
   const bool transient = WasNotTaken(status) || absl::IsDeadlineExceeded(status) ||
@@ -285,6 +290,16 @@ void Worker::Attempt::Published(const absl::Status& status, int attempt) {
   }
   worker_.executor_.PostAt(clock_.MonoNow() + options_.retry,
                            [this, attempt] { Publish(attempt + 1); });
+}
+
+// It waits as long as it has worked, and at least a minute. The sweeper removes its output then.
+void Worker::Attempt::WaitForWriters(const absl::Status& why, int attempt) {
+  const MonoTime now = clock_.MonoNow();
+  const auto patience = std::max<MonoTime::duration>(merged_ - began_, std::chrono::minutes(1));
+  if (now - merged_ > patience || worker_.pacer_.stopping())
+    return GiveUp(CompactionState::kInitiated, "it did not commit: " + MessageOf(why));
+  worker_.executor_.PostAt(now + std::chrono::milliseconds(50),
+                           [this, attempt] { Publish(attempt); });
 }
 
 void Worker::Attempt::GiveUp(CompactionState state,

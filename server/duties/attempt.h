@@ -39,6 +39,7 @@ class Worker::Attempt {
   void PreparePublication();
   void Publish(int attempt);
   void Published(const absl::Status& status, int attempt);
+  void WaitForWriters(const absl::Status& why, int attempt);
   void GiveUp(CompactionState state, const std::string& message, bool nothing_to_do = false);
   void Finish(absl::Status status, PassResult::Next next);
 
@@ -52,6 +53,7 @@ class Worker::Attempt {
   const CompactionRow& row_ = claimed_.row;
   const std::shared_ptr<ClaimWatch> watch_;
   const MonoTime began_ = clock_.MonoNow();
+  MonoTime merged_;
   compact::CompactionRequest request_;
   absl::StatusOr<compact::CompactionResult> result_;
   CompactionBytes bytes_;     // as last reported

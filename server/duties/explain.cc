@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/duties/clustering_rule.h"
 #include "server/state/files/files.h"
 #include "storage/acid/obsolete.h"
 #include "storage/base/counted.h"
@@ -165,7 +166,8 @@ std::optional<std::string> UnderWay(std::span<const CompactionRow> of_object,
                         FormatRfc3339(start),
                         FormatSpan(start - now));
     }
-    if (row.type == CompactionType::kRebalance) why += ", and for the table's writers to finish";
+    if (row.type == CompactionType::kRebalance)
+      why += ", and for the transactions that may write to the table (skepctl show transactions)";
     return fmt::format("compaction {} has been queued since {} and waits {}{}",
                        row.id.value(),
                        FormatRfc3339(row.enqueue_time),
@@ -240,14 +242,14 @@ absl::StatusOr<std::vector<CompactionEntry>> ExplainCompaction(fs::FileSystem& f
     entry.latest = Latest(rows);
     if (IsTransactional(table.kind)) {
       SKEP_ASSIGN_OR_RETURN(entry.outlook,
-                            LookAt(fs,
-                                   PartitionDirectory(table.location, entry.partition),
-                                   table.properties,
-                                   facts.table.write_ids,
-                                   VisibilityOf(table, facts.table.txns),
-                                   rules,
-                                   now,
-                                   facts.table.naming));
+                            LookAtClustered(fs,
+                                            table,
+                                            entry.partition,
+                                            facts.table.write_ids,
+                                            facts.table.txns,
+                                            rules,
+                                            now,
+                                            facts.table.naming));
     } else {
       entry.outlook.decision.reason = "Skep does not compact it";
     }

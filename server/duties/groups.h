@@ -25,8 +25,8 @@ inline bool FitsInGroup(const TableRow& table, const FileRecord& record) {
   return bytes <= kMaxBytes;
 }
 
-// A rebalance blocks writers. One that was interrupted may have a checkpoint, or may have been the
-// reason why its worker died. One with a budget is slow.
+// A rebalance may have to wait for writers. One that was interrupted may have a checkpoint, or may
+// have been the reason why its worker died. One with a budget is slow.
 inline bool FitsInGroup(const state::ClaimedCompaction& claimed) {
   return claimed.row.claim == 1 && claimed.row.type != CompactionType::kRebalance &&
          claimed.budget == 0 && claimed.files && FitsInGroup(claimed.table, *claimed.files);

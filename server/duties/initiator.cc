@@ -4,6 +4,8 @@
 
 #include <absl/status/statusor.h>
 
+#include "server/duties/clustering_rule.h"
+#include "server/state/compaction/pools.h"
 #include "server/state/files/files.h"
 #include "storage/base/log.h"
 #include "storage/base/text.h"
@@ -84,6 +86,10 @@ void Initiator::NextCandidate() {
         of_object.partition = candidate.second;
         of_object.limit = kHistoryLimit;
         facts.of_object = state.compactions().List(of_object);
+        // A sort that is still waiting must not hold up what has become due since.
+        std::erase_if(facts.of_object, [](const CompactionRow& row) {
+          return state::IsAutomaticRebalance(row) && row.state == CompactionState::kInitiated;
+        });
         facts.damaged = state.files().DamagedPartitions(candidate.first);
         return facts;
       },
@@ -119,14 +125,14 @@ void Initiator::Consider(const Candidate& candidate, const Facts& facts) {
     if (obstacle->noted) return NoteNotInitiated(candidate, table.name, obstacle->reason);
     return NextCandidate();
   }
-  const absl::StatusOr<Outlook> outlook = LookAt(fs_,
-                                                 PartitionDirectory(table.location, partition),
-                                                 table.properties,
-                                                 facts.view.write_ids,
-                                                 VisibilityOf(table, facts.view.txns),
-                                                 options_.rules,
-                                                 clock_.Now(),
-                                                 facts.view.naming);
+  const absl::StatusOr<Outlook> outlook = LookAtClustered(fs_,
+                                                          table,
+                                                          partition,
+                                                          facts.view.write_ids,
+                                                          facts.view.txns,
+                                                          options_.rules,
+                                                          clock_.Now(),
+                                                          facts.view.naming);
   if (!outlook.ok()) {
     Fail(candidate, table.name, outlook.status());
     return NoteNotInitiated(candidate, table.name, MessageOf(outlook.status()));

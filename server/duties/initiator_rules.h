@@ -37,6 +37,8 @@ struct InitiatorRules {
   // More aborted writes on disk than this, or one older than this, start a compaction (IN-2).
   int64_t aborted_count = 1000;
   std::chrono::milliseconds aborted_age = std::chrono::hours(12);  // zero: off
+  // A clustered table's partition is sorted when it has not been written for so long.
+  std::chrono::milliseconds cluster_after = std::chrono::hours(2);
   TrinoMode trino = {};
   std::optional<compact::CostLimits> cost = {};  // unset: the thresholds hold at any size
 };

@@ -13,6 +13,7 @@
 #include "storage/table/inspect/table_links.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/partition_walk.h"
+#include "storage/table/placeholder_base.h"
 #include "storage/table/record/replacement.h"
 #include "storage/trash/trash.h"
 
@@ -66,6 +67,7 @@ absl::StatusOr<PurgeOutcome> PurgePartition(fs::FileSystem& fs,
                                             const std::string& location,
                                             const std::string& dir) {
   SKEP_RETURN_IF_ERROR(fs.Stat(location).status());
+  SKEP_RETURN_IF_ERROR(table::RemovePlaceholderBase(fs, dir));
   const auto entries = fs.List(dir);
   if (absl::IsNotFound(entries.status())) return PurgeOutcome::kGone;
   SKEP_RETURN_IF_ERROR(entries.status());

@@ -26,6 +26,8 @@ compact::CompactionRequest JobOf(fs::FileSystem& fs, const state::ClaimedCompact
   request.bucketed = claimed.table.schema.bucketing.bucketed();
   request.naming = NamingAt(fs, claimed.table.location, claimed.naming);
   request.rebalance_buckets = claimed.row.buckets;
+  request.write_id = claimed.write_id;
+  request.needs_placeholder = claimed.needs_placeholder;
   request.recorded = claimed.files.value_or(FileRecord());
   return request;
 }

@@ -22,6 +22,7 @@
 #include "storage/model/errors.h"
 #include "storage/model/properties/upgrade_mark.h"
 #include "storage/model/remedy.h"
+#include "storage/table/placeholder_base.h"
 #include "storage/table/sources.h"
 
 namespace skep::thrift {
@@ -198,12 +199,13 @@ absl::Status ReadGuard::Check(Scan scan) {
     const std::string& partition = record.partition;
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndVerify(scan.now, record));
     if (scan.reader == Reader::kHive) return absl::OkStatus();
+    const std::string dir = PartitionDirectory(table.location, partition);
+    // Skep's own writers have seen to this, but not Hive or a replication.
+    if (table::HasValidBase(listing, EverythingVisible()) &&
+        !table::HasValidBase(listing, scan.write_ids))
+      SKEP_RETURN_IF_ERROR(table::AddPlaceholderBase(fs_, dir, listing));
     SKEP_ASSIGN_OR_RETURN(found[task.index],
-                          table::FindTrinoMisread(fs_,
-                                                  PartitionDirectory(table.location, partition),
-                                                  listing,
-                                                  scan.write_ids,
-                                                  visibility));
+                          table::FindTrinoMisread(fs_, dir, listing, scan.write_ids, visibility));
     if (remembers && !found[task.index]) NotePassed(scan, partition, began);
     return absl::OkStatus();
   }));

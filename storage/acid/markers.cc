@@ -14,6 +14,7 @@ constexpr std::string_view kMarkerFiles[] = {
     kDroppedFile,
     kUnfinishedFile,
     kRebalanceFile,
+    kOrderFile,
     kOutputListFile,
     "_SUCCESS",          // Hadoop output committers
     "_metadata",         // Parquet summary

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/markers.h"
 #include "storage/base/check.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -150,7 +151,7 @@ std::string DeltaDirName(
 }
 
 absl::StatusOr<std::optional<AcidDirName>> ParseDirName(std::string_view name) {
-  if (name.find('=') != std::string_view::npos) return std::nullopt;
+  if (name.find('=') != std::string_view::npos || name == kPlaceholderBase) return std::nullopt;
   std::string_view rest = name;
   // N-1: the longer prefix first.
   absl::StatusOr<AcidDirName> parsed = AcidDirName();
@@ -221,6 +222,8 @@ std::optional<TxnId> ParseCompactorTempDirName(std::string_view name) {
   return TxnId(*txn);
 }
 
-bool IsHiddenName(std::string_view name) { return name.starts_with('_') || name.starts_with('.'); }
+bool IsHiddenName(std::string_view name) {
+  return name.starts_with('_') || name.starts_with('.') || name == kPlaceholderBase;
+}
 
 }  // namespace skep::acid

@@ -13,6 +13,7 @@
 #include "storage/fs/location.h"
 #include "storage/fs/posix/sync_group.h"
 #include "storage/model/errors.h"
+#include "storage/table/placeholder_base.h"
 #include "storage/table/record/replacement.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
@@ -34,6 +35,7 @@ absl::StatusOr<acid::Listing> ListMounted(fs::FileSystem& fs, const CleanRequest
 struct Removable {
   table::Replacement replaced;
   acid::AbortedSelection aborted;
+  bool has_base = false;  // that every reader sees
 };
 
 void AddDroppedOriginals(const acid::Listing& listing,
@@ -57,6 +59,7 @@ absl::StatusOr<Removable> FindRemovable(fs::FileSystem& fs, const CleanRequest& 
         found.replaced,
         table::ProveReplacement(
             fs, request.directory, listing, scope->write_ids, scope->visibility, scope->highest));
+    found.has_base = table::HasValidBase(listing, scope->write_ids);
     if (request.dropped) AddDroppedOriginals(listing, request.recorded.files, found.replaced);
   }
   if (const auto& scope = request.aborted) {
@@ -141,6 +144,7 @@ absl::StatusOr<CleanReport> Clean(fs::FileSystem& fs, const CleanRequest& reques
     if (!report.failed.empty() || TrashKeepsInputs(request, output)) continue;
     SKEP_RETURN_IF_ERROR(VerifyOutputContents(fs, request, output, report.verified));
   }
+  if (found.has_base) SKEP_RETURN_IF_ERROR(table::RemovePlaceholderBase(fs, request.directory));
   for (const std::vector<acid::Removal>& round : found.replaced.rounds) {
     if (!report.failed.empty()) break;
     std::optional<fs::SyncGroup::Scope> at_once;  // the next round holds the proof for this one

@@ -91,7 +91,8 @@ absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest
   const PlanOptions options{.naming = request.naming,
                             .in_place = request.output_directory.empty(),
                             .stale_files = request.kind == TableKind::kFullAcid &&
-                                           !DroppedColumnsOf(request.properties).empty()};
+                                           !DroppedColumnsOf(request.properties).empty(),
+                            .write_id = request.write_id};
   absl::StatusOr<acid::Listing> listed = table::ListDirectory(fs, request.directory);
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listed.status(), request.directory));
   acid::Listing listing = *std::move(listed);
@@ -116,7 +117,8 @@ absl::StatusOr<Prepared> LookAndPlan(fs::FileSystem& fs, const CompactionRequest
                         PlanOrRepair(fs, request, listing, view, options, selection));
   prepared.has_obsolete = !selection.obsolete.empty();
   if (prepared.plan.outcome != PlanOutcome::kMerge) return prepared;
-  if (request.type == CompactionType::kRebalance) {
+  // With a write id, the commit decides that.
+  if (request.type == CompactionType::kRebalance && request.write_id.is_none()) {
     SKEP_RETURN_IF_ERROR(
         Annotate(CheckRebalance(prepared.plan, listing, request.write_ids, request.visibility),
                  Printable(request.directory)));

@@ -49,7 +49,9 @@ class Installer {
  protected:
   Installer(fs::FileSystem& fs, const CompactionRequest& request);
   // Whether readers use an output before the compaction's transaction commits.
-  bool IsLiveAtOnce() const { return !request_.has_suffix() && request_.output_directory.empty(); }
+  bool IsLiveAtOnce() const {
+    return !request_.waits_for_commit() && request_.output_directory.empty();
+  }
   // Creates the output under its final name, and marks it as unfinished.
   absl::Status CreateInTarget(const std::string& output);
   std::string MarkerOf(const std::string& output) const;

@@ -23,6 +23,7 @@
 #include "storage/compact/inputs.h"
 #include "storage/compact/installer.h"
 #include "storage/compact/row_output.h"
+#include "storage/compact/sorted_share.h"
 #include "storage/compact/stripe_plan.h"
 #include "storage/compact/upgrade.h"
 #include "storage/compact/verify.h"
@@ -30,10 +31,12 @@
 #include "storage/fs/location.h"
 #include "storage/fs/storage_fault.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/properties/internal_keys.h"
 #include "storage/table/inspect/faulty_indexes.h"
 #include "storage/table/inspect/field_spelling.h"
+#include "storage/table/placeholder_base.h"
 #include "storage/table/record/checksumming_file_system.h"
 #include "storage/table/record/replacement.h"
 #include "storage/table/sources.h"
@@ -122,7 +125,7 @@ class Job {
     if (plan_.outcome != PlanOutcome::kMerge) return absl::OkStatus();
     SKEP_RETURN_IF_ERROR(installer_->CheckNaming());
     SKEP_RETURN_IF_ERROR(is_insert_only() ? PlanFiles() : PlanRows());
-    if (progress_.buckets <= 1) return absl::OkStatus();
+    if (progress_.buckets <= 1 || !request_.write_id.is_none()) return absl::OkStatus();
     keeps_checkpoint_ = !request_.id.is_none() && plan_.type != CompactionType::kRebalance &&
                         plan_.bytes.total >= request_.min_checkpoint_bytes;
     if (keeps_checkpoint_ || request_.naming == OutputNaming::kTrino)
@@ -181,12 +184,32 @@ class Job {
     return absl::OkStatus();
   }
 
+  // What a rebalance is asked to sort by, or else what the table is.
+  std::string Order() const {
+    const std::string asked = PropertyIgnoreCase(request_.properties, kRebalanceOrderProperty);
+    return asked.empty() ? PropertyIgnoreCase(request_.properties, kClusterByProperty) : asked;
+  }
+
+  // After the stripes are planned.
+  absl::Status PlanRebalance() {
+    Rebalancing& rebalancing = rows_.rebalancing;
+    rebalancing.write_id = plan_.highest_write_id.value();
+    // Hive skips rows of an aborted write id even in a base.
+    while (request_.write_id.is_none() &&
+           !request_.write_ids.IsValid(WriteId(rebalancing.write_id)))
+      --rebalancing.write_id;
+    SKEP_ASSIGN_OR_RETURN(const auto target, TargetFileSizeOf(request_.properties));
+    const int64_t files = target ? plan_.bytes.total / *target + 1 : std::ssize(plan_.buckets);
+    rebalancing.buckets = request_.rebalance_buckets > 0
+                              ? request_.rebalance_buckets
+                              : static_cast<int32_t>(std::min<int64_t>(files, acid::kMaxBuckets));
+    if (Order().empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(rebalancing.order, ParseRowOrder(Order(), request_.columns));
+    rebalancing.scratch_dir = installer_->scratch_dir();
+    return absl::OkStatus();
+  }
+
   absl::Status PlanRows() {
-    const std::string order = PropertyIgnoreCase(request_.properties, kRebalanceOrderProperty);
-    if (plan_.type == CompactionType::kRebalance && !order.empty()) {
-      SKEP_ASSIGN_OR_RETURN(rows_.rebalancing.order, ParseRowOrder(order, request_.columns));
-      rows_.rebalancing.scratch_dir = installer_->scratch_dir();
-    }
     merge_ = {.columns = request_.columns,
               .matching = ColumnMatchingOf(FileFormat::kOrc, request_.properties),
               .dropped_columns = DroppedColumnsOf(request_.properties),
@@ -204,7 +227,7 @@ class Job {
     SKEP_ASSIGN_OR_RETURN(schedule_, PlanStripes(fs_, merge_, runner_, &*inputs_, &plan_));
     merge_.orc = schedule_.orc;
     progress_ = {.buckets = plan_.buckets.size(), .bytes = {.total = plan_.bytes.total}};
-    return absl::OkStatus();
+    return plan_.type == CompactionType::kRebalance ? PlanRebalance() : absl::OkStatus();
   }
 
   absl::Status RunSteps() {
@@ -245,6 +268,10 @@ class Job {
     SKEP_RETURN_IF_ERROR(installer_->Begin(/*needs_scratch=*/has_deletes() || sorts || upgrades_));
     for (const std::string& name : prepared_.leftovers) {
       SKEP_RETURN_IF_ERROR(fs_.RemoveTree(fs::JoinPath(request_.directory, name)));
+    }
+    if (request_.needs_placeholder && is_major() && !prepared_.inputs.base) {
+      SKEP_RETURN_IF_ERROR(table::AddPlaceholderBase(
+          fs_, request_.directory, {.originals = prepared_.inputs.originals}));
     }
     const std::string dir = BuildDir(insert_output());
     if (request_.earlier) {
@@ -363,14 +390,6 @@ class Job {
 
   absl::Status MergeRows() {
     rows_.directory = BuildDir(insert_output());
-    if (plan_.type == CompactionType::kRebalance) {
-      const int32_t asked = request_.rebalance_buckets;
-      // Hive skips rows of an aborted write id even in a base.
-      int64_t write_id = plan_.highest_write_id.value();
-      while (!request_.write_ids.IsValid(WriteId(write_id))) --write_id;
-      rows_.rebalancing.write_id = write_id;
-      rows_.rebalancing.buckets = asked > 0 ? asked : static_cast<int32_t>(plan_.buckets.size());
-    }
     rows_.poll = runner_.poll;
     rows_.on_written = [this](const CompactionBytes& bytes, int64_t rows) {
       progress_.bytes.copied += bytes.copied;
@@ -391,6 +410,18 @@ class Job {
     return Report();
   }
 
+  absl::Status MarkOrder() {
+    const std::string base = BuildDir(plan_.base);
+    const bool rebalances = plan_.type == CompactionType::kRebalance;
+    if (rebalances)
+      SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs_, fs::JoinPath(base, acid::kRebalanceFile), ""));
+    if (Order().empty()) return absl::OkStatus();
+    SKEP_ASSIGN_OR_RETURN(
+        const double share,
+        rebalances ? 1 : SortedShare(fs_, request_.directory, prepared_.inputs, Order()));
+    return share > 0 ? NoteSortedShare(fs_, base, Order(), share) : absl::OkStatus();
+  }
+
   // Decides which outputs there are (OUT-4, OUT-6), marks them and makes them durable in place.
   absl::Status Seal() {
     if (!is_major() && totals_.deletes_written > 0) names_.push_back(plan_.delete_delta);
@@ -400,10 +431,7 @@ class Job {
     if (is_major() || has_rows || names_.empty()) names_.push_back(insert_output());
     table::Manifest manifest = manifest_;
     manifest.merge(prepared_.empty_originals);
-    if (plan_.type == CompactionType::kRebalance) {
-      SKEP_RETURN_IF_ERROR(
-          fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kRebalanceFile), ""));
-    }
+    if (is_major()) SKEP_RETURN_IF_ERROR(MarkOrder());
     for (const std::string& name : names_) {
       const std::string dir = BuildDir(name);
       const std::array<Action, 3> writes = {
@@ -419,7 +447,7 @@ class Job {
       SKEP_RETURN_IF_ERROR(
           fs::WriteSmallFile(fs_, fs::JoinPath(BuildDir(plan_.base), acid::kEmptyBaseFile), ""));
     }
-    if (is_major() && !request_.has_suffix()) {
+    if (is_major() && !request_.waits_for_commit()) {
       SKEP_RETURN_IF_ERROR(
           fs::WriteSmallFile(fs_,
                              fs::JoinPath(BuildDir(plan_.base), acid::kMetadataFile),

@@ -68,7 +68,11 @@ struct CompactionRequest {
   FileFormat format = FileFormat::kOrc;
   bool bucketed = false;
   OutputNaming naming = OutputNaming::kHive4;
-  int32_t rebalance_buckets = 0;  // 0: as many as the inputs have
+  int32_t rebalance_buckets = 0;  // 0: by the target size, or else as many as the inputs have
+  // The open write id of a rebalance, above those of `write_ids`. The output is then an overwrite's
+  // base, which no reader sees before the commit. Hive's metastore gives none.
+  WriteId write_id;
+  bool needs_placeholder = false;  // for Trino, before a first base (table/placeholder_base.h)
   // If set, outputs are built and installed in this existing directory and `directory` is only
   // read.
   std::string output_directory;
@@ -100,8 +104,10 @@ struct CompactionRequest {
   // is removed.
   std::optional<Checkpoint> earlier;
 
-  // Whether the names of outputs end in `_vN`.
-  bool has_suffix() const { return naming != OutputNaming::kHive3 && !txn.is_none(); }
+  // Whether readers skip the outputs until `txn` commits.
+  bool waits_for_commit() const {
+    return !write_id.is_none() || (naming != OutputNaming::kHive3 && !txn.is_none());
+  }
 };
 
 struct CompactionResult {

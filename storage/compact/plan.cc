@@ -179,7 +179,8 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
                               const acid::Selection& selection,
                               const WriteIdSnapshot& write_ids,
                               const PlanOptions& options) {
-  if (type == CompactionType::kRebalance && options.naming != OutputNaming::kHive4) {
+  if (type == CompactionType::kRebalance && options.naming != OutputNaming::kHive4 &&
+      options.write_id.is_none()) {
     return MakeError(ErrorReason::kNotSupported,
                      "a rebalance changes row ids, which is only safe if its output appears when "
                      "its transaction commits, and Hive 3 names cannot do that; ask for a major "
@@ -218,6 +219,10 @@ absl::StatusOr<Plan> MakePlan(CompactionType type,
     return plan;
   }
   NameOutputs(selection, options.naming, &plan);
+  if (!options.write_id.is_none()) {
+    plan.highest_write_id = options.write_id;
+    plan.base = acid::BaseDirName(options.write_id);
+  }
   if (!options.why_repair.empty() && options.naming == OutputNaming::kHive3 && selection.base &&
       selection.deltas.empty() && !HasVisibilitySuffix(*selection.base)) {
     SKEP_RETURN_IF_ERROR(

@@ -70,12 +70,13 @@ struct PlanOptions {
   bool stale_files = false;
   // If not empty, what is wrong with a file. A major must then rewrite even a lone base.
   std::string why_repair = {};
+  WriteId write_id = {};  // as in CompactionRequest
 };
 
 // `selection` is that of `listing` under `write_ids`, the compactor's view
 // (WriteIdSnapshot::ForCompactor), with the compactor's own transaction not counted as visible.
-// With Hive 3 names a minor may become a major. Errors: kNotSupported for a rebalance with them,
-// and see NeedsWriteId.
+// With Hive 3 names a minor may become a major. Errors: kNotSupported for a rebalance with them and
+// without a write id, and see NeedsWriteId.
 absl::StatusOr<Plan> MakePlan(CompactionType type,
                               TxnId txn,
                               const acid::Listing& listing,

@@ -11,6 +11,7 @@
 #include "storage/format/file_errors.h"
 #include "storage/fs/checksum.h"
 #include "storage/model/errors.h"
+#include "storage/table/placeholder_base.h"
 #include "storage/table/plain_files.h"
 #include "storage/table/record/file_verifier.h"
 
@@ -75,6 +76,7 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind,
                                                            int32_t statement_id) {
   const bool base = kind == acid::DirKind::kBase;
   if (base) SKEP_RETURN_IF_ERROR(CheckNotOverwritten());
+  if (base && target_.trino.enabled) SKEP_RETURN_IF_ERROR(PrepareFirstBase(fs_, directory_));
   std::string name;
   if (base) {
     name = acid::BaseDirName(target_.write_id);

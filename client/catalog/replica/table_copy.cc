@@ -15,6 +15,7 @@
 #include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/fs/permissions.h"
+#include "storage/table/placeholder_base.h"
 
 namespace skep::client {
 namespace {
@@ -155,7 +156,17 @@ absl::Status TableCopy::Fill(const std::string& similar) {
 }
 
 absl::Status TableCopy::Install() {
-  return staging_.is_claimed() ? staging_.Install(source_, plans_) : absl::OkStatus();
+  if (!staging_.is_claimed()) return absl::OkStatus();
+  const auto is_base = [](const PlannedDirectory& dir) {
+    return acid::DirKindOf(dir.name) == acid::DirKind::kBase;
+  };
+  for (const PartitionPlan& plan : plans_) {
+    if (!replica_ || !replica_->table.trino.enabled) break;
+    if (std::ranges::none_of(plan.directories, is_base)) continue;
+    SKEP_RETURN_IF_ERROR(
+        table::PrepareFirstBase(context_.fs, PartitionDirectory(location_, plan.partition)));
+  }
+  return staging_.Install(source_, plans_);
 }
 
 absl::Status TableCopy::AddAttachments(v1::ReplicaChange& change) const {

@@ -204,8 +204,11 @@ void DefineWork(const CommandGroup& app) {
         AddId(command,
               "--buckets",
               options.buckets,
-              "files that a rebalance writes; default: as many as now")
+              "files that a rebalance writes; default: by their size, or as many as now")
             ->type_name("N");
+        command.add_option("--file-size", options.file_size, "their size; default: the table's")
+            ->type_name("SIZE")
+            ->excludes("--buckets");
         command.add_option("--order-by", options.order_by, "columns that a rebalance sorts by")
             ->type_name("'A, B DESC'");
         command.add_flag("--upgrade", options.upgrade, "rewrite Hive 2's files, and wait for that");

@@ -16,6 +16,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/row_order.h"
 #include "storage/model/properties/ownership.h"
 #include "storage/model/properties/upgrade_mark.h"
@@ -100,6 +101,8 @@ client::CompactionRequest RequestOf(const Batch& batch,
                                     .buckets = static_cast<int32_t>(options.buckets)};
   if (!options.order_by.empty())
     request.properties.emplace(kRebalanceOrderProperty, options.order_by);
+  if (!options.file_size.empty())
+    request.properties.emplace(kTargetFileSizeProperty, options.file_size);
   if (options.upgrade) request.properties.emplace(kUpgradeOverride, "true");
   return request;
 }

@@ -8,6 +8,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/compaction_properties.h"
 #include "storage/model/hive/row_order.h"
 
@@ -89,7 +90,7 @@ Properties OutputProperties(const Context& context, const Properties& overrides)
   for (const auto& [key, value] : overrides) {
     const bool prefixed = key.starts_with(kOverridePrefix);
     const std::string name = AsciiLower(prefixed ? key.substr(kOverridePrefix.size()) : key);
-    if (!MayCompactionOverride(name)) {
+    if (!MayCompactionOverride(name) && name != kTargetFileSizeProperty) {
       context.environment.warn(Printable(key) + " has no effect on a compaction");
     } else if (prefixed) {
       properties[name] = value;

@@ -60,7 +60,6 @@ absl::StatusOr<TableChange> ChangeSince(const Context& context,
   SKEP_ASSIGN_OR_RETURN(const auto answer, AskServer(context, transaction->id(), version));
   if (answer.kind() == v1::TableChange::KIND_UNCHANGED)
     return TableChange{TableChange::Kind::kNone};
-  // Compactions keep write ids. A rebalance does not, and counts as a change of the rows.
   if (answer.kind() != v1::TableChange::KIND_INSERTS_ONLY || !HasRowIds(table.kind))
     return TableChange();
   TableChange change{TableChange::Kind::kInserts};

@@ -63,6 +63,12 @@ void AddCompactionKeys(std::vector<Setting>* table) {
       "The least time between major compactions of such a partition while it is being written.",
       milliseconds(0),
       365 * kDay));
+  table->push_back(DurationKey(
+      SKEP_FIELD(compactor.cluster_after),
+      "2h",
+      "A partition of a table with skep.cluster.by is sorted after this long without a write.",
+      milliseconds(0),
+      365 * kDay));
   table->push_back(
       SizeKey(SKEP_FIELD(compactor.resume_size),
               "1GiB",

@@ -111,6 +111,7 @@ struct Settings {
     bool has_thresholds = false;  // one of these two was set
     int64_t large_partition = 0;  // bytes
     std::chrono::milliseconds rewrite_interval{0};
+    std::chrono::milliseconds cluster_after{0};
     int64_t resume_size = 0;  // bytes
     std::chrono::milliseconds worker_lease{0};
     int64_t failed_threshold = 0;

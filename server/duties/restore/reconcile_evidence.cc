@@ -47,7 +47,8 @@ class DirectoryExaminer {
       const FoundDirectory found{partition_, fs::JoinPath(dir_, name.name), name};
       std::optional<table::Manifest> manifest;
       if (!name.statement) manifest = table::ReadManifest(fs_, found.path).value_or(std::nullopt);
-      const bool is_output = manifest.has_value() || !name.visibility.is_none();
+      const bool is_output =
+          !name.visibility.is_none() || (manifest.has_value() && !IsRebalanceInDoubt(found));
       const bool from_start = is_output && name.kind == acid::DirKind::kBase;
       const int64_t first = from_start ? 1 : std::max<int64_t>(name.min_write_id, 1);
       evidence_.covered.AddRange(first, name.max_write_id);
@@ -60,6 +61,16 @@ class DirectoryExaminer {
   }
 
  private:
+  // One with a write id of its own may have aborted, like an overwrite. It has committed if what it
+  // replaces is gone.
+  bool IsRebalanceInDoubt(const FoundDirectory& base) const {
+    const auto is_replaced = [&](const acid::AcidDirName& other) {
+      return other.max_write_id < base.name.max_write_id;
+    };
+    return Has(base, acid::kRebalanceFile) &&
+           (std::ranges::any_of(names_, is_replaced) || evidence_.survey.at(partition_).has_others);
+  }
+
   void AddWrite(const FoundDirectory& write) {
     const acid::AcidDirName& name = write.name;
     evidence_.written.AddRange(name.min_write_id, name.max_write_id);

@@ -112,8 +112,8 @@ class OutcomeFinder {
           {WithoutJumps(open),
            "a table or partition directory is missing; mount it unless it was dropped"});
     }
-    findings.questions.push_back(
-        {open.Intersect(evidence_.overwrites), "an overwrite, truncate or dropped partition"});
+    findings.questions.push_back({open.Intersect(evidence_.overwrites),
+                                  "an overwrite, truncate or dropped partition, or a rebalance"});
     findings.questions.push_back(
         {open.Intersect(evidence_.unclear), "the files may be incomplete"});
     findings.questions.push_back({open.Intersect(evidence_.written), ""});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/acid/markers.h"
 #include "storage/format/data_format.h"
 #include "storage/model/errors.h"
 #include "storage/table/inspect/unread_files.h"
@@ -51,7 +52,9 @@ WriteProgress InspectWrite(fs::FileSystem& fs,
   WriteProgress progress =
       full_acid ? InspectAcidFiles(fs, parent, name) : WriteProgress::kComplete;
   const auto note = [&progress](WriteProgress found) { progress = std::max(progress, found); };
-  if (std::ranges::any_of(*entries, table::IsTemporaryFile)) note(WriteProgress::kUnfinished);
+  if (std::ranges::any_of(*entries, table::IsTemporaryFile) ||
+      std::ranges::count(*entries, acid::kUnfinishedFile, &fs::DirEntry::name) > 0)
+    note(WriteProgress::kUnfinished);
   if (files->empty()) note(WriteProgress::kUnclear);
   for (const std::string& file : *files) {
     const std::string path = fs::JoinPath(dir, file);

@@ -49,6 +49,8 @@ state::WorkerQueue::ClaimResult ParseClaim(const v1::ClaimCompactionResponse& re
   claimed.naming = response.hive3_names() ? OutputNaming::kHive3 : OutputNaming::kHive4;
   if (response.trino_readers()) claimed.naming = OutputNaming::kTrino;
   claimed.budget = response.budget();
+  claimed.write_id = WriteId(response.write_id());
+  claimed.needs_placeholder = response.needs_placeholder();
   if (response.has_files()) {
     SKEP_ASSIGN_OR_RETURN(claimed.files, wire::FromProto(response.files()));
   }

@@ -34,6 +34,8 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
   if (claimed->files) wire::ToProto(*claimed->files, response.mutable_files());
   response.set_budget(claimed->budget);
+  response.set_write_id(claimed->write_id.value());
+  response.set_needs_placeholder(claimed->needs_placeholder);
   return response;
 }
 

@@ -73,17 +73,18 @@ absl::Status CheckNewDefinition(const State::Impl& s,
         txn.id, operation, "it does not hold EXCLUSIVE on the table; acquire that lock first");
   }
   SKEP_ASSIGN_OR_RETURN(
-      const TableRow altered,
+      TableRow altered,
       WithProperties(
           table, alteration.properties, alteration.unset_properties, PropertyWriter::kCommit));
   SKEP_RETURN_IF_ERROR(CheckLayoutHolds(table, altered));
-  if (alteration.columns.empty()) return absl::OkStatus();
+  if (alteration.columns.empty()) return CheckOrdersStillFit(table, altered);
   if (const auto changed = s.matching_changes.find(table.id);
       changed != s.matching_changes.end() && changed->second > txn.snapshot_seq)
     return TableMayNot(
         table.name, "alter", "its columns are matched differently by now; try again");
   SKEP_ASSIGN_OR_RETURN(alteration.columns, CheckNewColumns(table, alteration.columns));
-  return absl::OkStatus();
+  altered.schema.columns = alteration.columns;
+  return CheckOrdersStillFit(table, altered);
 }
 
 // Replaces `partition` by its registered name.

@@ -7,6 +7,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/properties/held_properties.h"
 #include "storage/model/properties/known_properties.h"
@@ -129,6 +130,11 @@ absl::Status CheckLayoutHolds(const TableRow& table, const TableRow& changed) {
                   JoinText(buckets.columns, ", "),
                   PropertyIgnoreCase(changed.properties, kSortedByProperty),
                   buckets.count));
+}
+
+absl::Status CheckOrdersStillFit(const TableRow& table, const TableRow& changed) {
+  absl::Status status = CheckOrderProperties(changed);
+  return status == CheckOrderProperties(table) ? absl::OkStatus() : status;
 }
 
 absl::StatusOr<TableRow> WithProperties(const TableRow& table,

@@ -21,6 +21,9 @@ bool ChangesBucketHash(const TableRow& table, const Properties& properties);
 // an order that they may lack, or another hash function for an external table.
 absl::Status CheckLayoutHolds(const TableRow& table, const TableRow& changed);
 
+// CheckOrderProperties for `changed`, unless `table` came with the same fault, as from Hive.
+absl::Status CheckOrdersStillFit(const TableRow& table, const TableRow& changed);
+
 // `table` after a change of its properties. `buckets_checked` says that its rows lie in the buckets
 // of the new ones. Errors: kInvalidRequest for a bad value or too many bytes; kOperationNotAllowed
 // if it would become another kind of object, or `by` may not change an internal property;

@@ -15,6 +15,7 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/catalog_json.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/properties/known_properties.h"
@@ -208,6 +209,7 @@ absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, U
   row.files_recorded = true;
   ApplyDefinitionRules(nullptr, row, command.origin);
   SKEP_RETURN_IF_ERROR(CheckStorable(row));
+  SKEP_RETURN_IF_ERROR(CheckOrderProperties(row));
   SKEP_RETURN_IF_ERROR(
       ChangeConstraints(s.registry, {.add_constraints = command.constraints}, row));
   OpenTxn* writer = nullptr;

@@ -19,6 +19,7 @@
 #include "server/state/impl.h"
 #include "server/state/replicas/in_place.h"
 #include "storage/base/status_macros.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/column_matching.h"
 #include "storage/model/hive/compaction_properties.h"
 #include "storage/model/properties/known_properties.h"
@@ -179,9 +180,10 @@ void State::Impl::ReplaceTable(TableRow row, Now now, Unit& unit) {
     matching_changes[row.id] = unit.seq();
   const Properties& before = old.properties;
   const Properties& after = row.properties;
-  if (PropertyIgnoreCase(before, kNoAutoCompactionProperty) !=
-      PropertyIgnoreCase(after, kNoAutoCompactionProperty))
-    changes.RecordTable(row.id, unit.seq());
+  for (const char* const key : {kNoAutoCompactionProperty, kClusterByProperty}) {
+    if (PropertyIgnoreCase(before, key) != PropertyIgnoreCase(after, key))
+      changes.RecordTable(row.id, unit.seq());
+  }
   PropertiesEvent changed{EventTableOf(row.id), {}};
   for (const auto& [key, value] : before) {
     if (!after.contains(key)) changed.properties.emplace_back(key, std::nullopt);
@@ -226,6 +228,7 @@ absl::StatusOr<TableInfo> Catalog::UpdateTable(const TableName& name,
   SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
   SKEP_RETURN_IF_ERROR(command.definition ? Redefine(*impl_, *command.definition, table)
                                           : CheckLayoutHolds(*found, table));
+  SKEP_RETURN_IF_ERROR(CheckOrdersStillFit(*found, table));
   SKEP_RETURN_IF_ERROR(CheckNamedPartitions(registry, table, command));
   std::vector<std::string> notes = ApplyDefinitionRules(found, table, {command.inherited});
   PartWriteIdsIfMarked(*impl_, *found, table, unit);

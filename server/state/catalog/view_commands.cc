@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "server/state/compaction/rebalance.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
@@ -73,6 +74,19 @@ TableChange Unknown(const WriteIdSnapshot& list, std::string reason) {
   return change;
 }
 
+// The write id of a rebalance adds no row. Returns whether one of the other new ids is lower: its
+// rows may have gone into a rebalance, or it may be that of an earlier one.
+bool LeaveOutRebalances(const TableRow& table, TableChange& change) {
+  const auto rebalances = ParseRanges(PropertyIgnoreCase(table.properties, kRebalancedIdsProperty));
+  if (!rebalances || rebalances->empty()) return false;
+  IdSet all;
+  for (const auto& [first, last] : std::exchange(change.now_visible, {})) all.AddRange(first, last);
+  const IdSet writes = all.Without(*rebalances);
+  for (const auto& [first, last] : writes.intervals()) change.now_visible.emplace_back(first, last);
+  change.rebalanced = writes != all;
+  return writes.CountWithin(1, rebalances->intervals().back().last) > 0;
+}
+
 }  // namespace
 
 // `list` against the list of sequence `seq`.
@@ -119,6 +133,7 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
   const TableChangeRow newest = row_changes.Of(table->id);
   change.compacted = newest.compacted_seq > list.seq;
   change.now_visible = NewlyVisible(list, *current);
+  const bool has_merged_new_rows = LeaveOutRebalances(*table, change);
   const auto lost = std::find_if(
       list.own.begin(), list.own.end(), [&](int64_t own) { return current->IsAborted(own); });
   if (lost != list.own.end()) {
@@ -127,7 +142,7 @@ TableChange State::Impl::ChangeSince(const WriteIdSnapshot& list, CommitSeq seq)
         "the rows of the list's own write id {} were discarded with their transaction", *lost);
   } else if (change.now_visible.empty()) {
     change.kind = TableChange::Kind::kUnchanged;
-  } else if (newest.rows_changed_seq <= list.seq) {
+  } else if (newest.rows_changed_seq <= list.seq && !has_merged_new_rows) {
     change.kind = TableChange::Kind::kInsertsOnly;
   } else {
     change.kind = TableChange::Kind::kRowsChanged;

@@ -41,6 +41,7 @@ struct TableChange {
   std::vector<std::pair<int64_t, int64_t>> now_visible;
   // Files were merged since: those of an insert-only table no longer tell old rows from new ones.
   bool compacted = false;
+  bool rebalanced = false;  // old rows have got write ids that `now_visible` leaves out
   std::string reason;
 };
 struct TableChanges {

@@ -10,6 +10,7 @@
 #include "server/state/compaction/compaction_rules.h"
 #include "server/state/compaction/giving_way.h"
 #include "server/state/compaction/install_lock.h"
+#include "server/state/compaction/rebalance.h"
 #include "server/state/compaction/request_checks.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
@@ -17,7 +18,6 @@
 #include "storage/base/text.h"
 #include "storage/model/hive/row_order.h"
 #include "storage/model/hive/storage_properties.h"
-#include "storage/model/properties/internal_keys.h"
 #include "storage/model/properties/known_properties.h"
 
 namespace skep::state {
@@ -32,15 +32,13 @@ TableRow WithOverrides(TableRow table, const Properties& overrides) {
 }
 
 LockTarget WorkerLock(const TableRow& table, const CompactionRow& row) {
-  return {{table.name.database, table.name.table, row.partition},
-          row.type == CompactionType::kRebalance ? LockKind::kExclWrite : LockKind::kSharedRead};
+  return {{table.name.database, table.name.table, row.partition}, LockKind::kSharedRead};
 }
 
-bool IsClaimable(const State::Impl& s, const CompactionRow& row) {
+bool IsClaimable(const State::Impl& s, const CompactionRow& row, Timestamp now) {
   if (row.state != CompactionState::kInitiated || s.suspended.contains(row.table)) return false;
   if (!s.CheckRootOf(s.registry.Find(row.table)->location).ok()) return false;
-  // A delete above an open write id would be left out and refer to row ids that are gone.
-  if (row.type == CompactionType::kRebalance && s.write_ids.open_count(row.table) > 0) return false;
+  if (row.type == CompactionType::kRebalance) return MayStartRebalance(s, row, now);
   return s.IsFree(WorkerLock(*s.registry.Find(row.table), row));
 }
 
@@ -54,7 +52,7 @@ const CompactionRow* FirstClaimable(State::Impl& s,
     const CompactionRow& row = *s.queue.Find(id);
     if (!PoolMayClaim(pool, row, s.options, now.wall)) continue;
     if (CanWait(row) && s.options.pools->NextStart(row.pool, now.wall) > now.wall) continue;
-    if (IsClaimable(s, row)) return &row;
+    if (IsClaimable(s, row, now.wall)) return &row;
     // Blocked: another entry's turn (W-42: no failure is counted).
     if (s.blocked_claims.size() < kMaxBlockedClaims) s.blocked_claims.push_back(id);
   }
@@ -70,13 +68,6 @@ void NoteActiveWorker(State::Impl& s, const std::string& worker, const std::stri
   s.active_workers[worker] = {pool, now.wall, now.mono + std::chrono::minutes(1)};
 }
 
-// Tells a worker what has become of the compaction whose claim it has lost.
-absl::Status WithState(const absl::Status& error, CompactionState state) {
-  auto metadata = MetadataOf(error);
-  metadata["state"] = CompactionStateName(state);
-  return MakeError(ReasonOf(error), MessageOf(error), metadata);
-}
-
 // Back to where another worker may take it.
 void Unclaim(CompactionRow& row, const std::string& why) {
   row.state = CompactionState::kInitiated;
@@ -88,13 +79,22 @@ void Unclaim(CompactionRow& row, const std::string& why) {
   row.error = why;
 }
 
-// A delta with a Hive 3 name is read by every snapshot that sees one of its write ids. Trino and
-// the readers of insert-only tables cannot then skip the rows of the others. They do skip a newer
-// base.
-bool DeltaWouldShowLaterWrites(const State::Impl& s,
-                               const TableRow& table,
-                               CommitSeq seq,
-                               WriteId high) {
+// The commit of a rebalance proves that the open writes below its own added nothing to the
+// partition, so it need not stop at them.
+void SetInputs(WriteIdSnapshot list, WriteId own, ClaimedCompaction& claim) {
+  if (!own.is_none()) {
+    list.own.clear();
+    list.ids.CutAt(own.value() - 1);
+    list.ids.aborted = list.ids.aborted.With(IdSet::Of(std::exchange(list.ids.open, {})));
+  }
+  claim.write_ids = list.ForCompactor();
+  claim.write_id = own;
+}
+
+// Whether a reader that may find the output early does not see all write ids up to `high`. A delta
+// with a Hive 3 name is read by every snapshot that sees one of its write ids. Trino and the
+// readers of insert-only tables cannot then skip the rows of the others. They do skip a newer base.
+bool HasOlderReader(const State::Impl& s, const TableRow& table, CommitSeq seq, WriteId high) {
   if (NamingOf(table, s.options) == OutputNaming::kHive4) return false;
   CommitSeq oldest = seq;
   if (table.kind == TableKind::kInsertOnly) {
@@ -128,7 +128,7 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
   std::erase_if(s.blocked_claims, [&](CompactionId id) {
     const CompactionRow* row = s.queue.Find(id);
     return row == nullptr || row->state != CompactionState::kInitiated ||
-           PoolMayClaim(pool, *row, s.options, now.wall) || IsClaimable(s, *row);
+           PoolMayClaim(pool, *row, s.options, now.wall) || IsClaimable(s, *row, now.wall);
   });
   const Pools& pools = *s.options.pools;
   const CompactionRow* next =
@@ -138,6 +138,10 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
   if (next == nullptr) return std::nullopt;
   CompactionRow row = *next;
   const TableRow* table = s.registry.Find(row.table);
+  if (NeedsCompactionFirst(s, row)) {
+    row = s.NewRow(*table, row.partition, {.initiator = row.initiator, .pool = row.pool}, now);
+    row.reason = "gives Trino a base before compaction " + next->id.ToString();
+  }
   const LockTarget target = WorkerLock(*table, row);
   TxnFacts txn;
   txn.type = TxnType::kCompaction;
@@ -153,6 +157,7 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
   locks.components.push_back({target.resource, target.kind, std::nullopt, false});
   SKEP_ASSIGN_OR_RETURN(LockRows::Request request, s.MakeLockRequest(locks, &open, now));
   s.Enqueue(std::move(request), IfBlocked::kWait, now, unit);
+  if (row.type == CompactionType::kRebalance) BeginRebalance(s, open, row, unit);
   row.state = CompactionState::kWorking;
   row.worker = worker;
   row.claim += 1;
@@ -173,10 +178,10 @@ absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
         id, "continue", fmt::format("claim {} {}; discard its output", claim, how));
   };
   if (row->claim != claim) return lost(fmt::format("was superseded by claim {}", row->claim));
-  if (row->state == CompactionState::kCancelled)
-    return WithState(lost("has ended, the compaction is CANCELLED"), row->state);
   if (row->state != CompactionState::kWorking) {
-    return lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
+    const absl::Status ended =
+        lost(fmt::format("has ended, the compaction is {}", CompactionStateName(row->state)));
+    return IsTerminal(row->state) ? WithCompactionState(ended, row->state) : ended;
   }
   if (!Use(row->txn, now, unit).ok()) return lost("was not renewed in time");
   return *queue.Find(id);
@@ -192,15 +197,16 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   if (txn.row.snapshot_seq > s.published) return NotPublishedYet(row.txn);
   const TableRow& table = *s.registry.Find(row.table);
   ClaimedCompaction view;
-  view.write_ids = s.ListOf(table, txn, CommitSeq()).first.ForCompactor();
+  SetInputs(s.ListOf(table, txn, CommitSeq()).first, txn.write_ids.Of(table.id), view);
   view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
   view.budget = BudgetOf(s, row);
   SKEP_ASSIGN_OR_RETURN(view.files, s.parts.files.RecordOf(table.id, row.partition));
-  const WriteId high(view.write_ids.ids.high);
-  if (row.type == CompactionType::kMinor &&
-      DeltaWouldShowLaterWrites(s, table, txn.row.snapshot_seq, high)) {
+  const WriteId high = std::max(WriteId(view.write_ids.ids.high), view.write_id);
+  const bool has_older_reader = HasOlderReader(s, table, txn.row.snapshot_seq, high);
+  view.needs_placeholder = s.options.trino.enabled && has_older_reader;
+  if (row.type == CompactionType::kMinor && has_older_reader) {
     row.type = CompactionType::kMajor;
     row.reason += "; ran as a major compaction because of Hive 3 names and an older reader";
     s.queue.Save(row, unit);
@@ -223,15 +229,17 @@ absl::StatusOr<ClaimedCompaction> Compactions::PreviewClaim(
   SKEP_RETURN_IF_ERROR(CheckCompactionRequest(s, *table, partition, command));
   SKEP_ASSIGN_OR_RETURN(TableView view, impl_->parts.catalog.View(table->id));
   SKEP_ASSIGN_OR_RETURN(FileRecord record, s.parts.files.RecordOf(table->id, partition));
-  return ClaimedCompaction{{.partition = partition,
-                            .type = command.type,
-                            .txn = s.txns.next(),
-                            .buckets = command.buckets},
-                           WithOverrides(*table, command.properties),
-                           view.write_ids.ForCompactor(),
-                           std::move(view.txns),
-                           NamingOf(*table, s.options),
-                           std::move(record)};
+  ClaimedCompaction claim{.row = {.partition = partition,
+                                  .type = command.type,
+                                  .txn = s.txns.next(),
+                                  .buckets = command.buckets},
+                          .table = WithOverrides(*table, command.properties),
+                          .txns = std::move(view.txns),
+                          .naming = NamingOf(*table, s.options),
+                          .files = std::move(record)};
+  const bool rebalances = command.type == CompactionType::kRebalance;
+  SetInputs(view.write_ids, rebalances ? table->next_write_id : WriteId(), claim);
+  return claim;
 }
 
 bool Compactions::WakesCompactors(const Unit& unit) const {
@@ -241,7 +249,7 @@ bool Compactions::WakesCompactors(const Unit& unit) const {
   };
   const auto is_unblocked = [&](CompactionId id) {
     const CompactionRow* row = s.queue.Find(id);
-    return row != nullptr && IsClaimable(s, *row);
+    return row != nullptr && IsClaimable(s, *row, Timestamp::max());
   };
   return std::ranges::any_of(unit.effects(), puts_compaction) ||
          std::ranges::any_of(s.blocked_claims, is_unblocked);
@@ -256,8 +264,10 @@ absl::Status Compactions::BeatClaim(const HeartbeatCompaction& command, Now now,
   if (MustGiveWay(s, row.txn)) {
     const std::string why = "it gave way to a request for an EXCLUSIVE lock";
     s.EndTxn(row.txn, {AbortCause::kCompaction, Impl::EndedBy::kServer, why}, now, unit);
-    return WithState(CompactionMayNot(command.id, "continue", why), CompactionState::kInitiated);
+    return WithCompactionState(CompactionMayNot(command.id, "continue", why),
+                               CompactionState::kInitiated);
   }
+  SKEP_RETURN_IF_ERROR(GiveWayIfOutdated(s, row, now, unit));
   if (row.bytes != command.bytes) {
     row.bytes = command.bytes;
     s.queue.Save(row, unit);
@@ -273,7 +283,7 @@ std::chrono::milliseconds Compactions::Spend(CompactionId id, int64_t bytes, Now
   const auto is_held_up = [&](CompactionId other) {
     const CompactionRow& urgent = *s.queue.Find(other);
     return urgent.pool == row->pool && now.wall - urgent.enqueue_time > std::chrono::seconds(2) &&
-           IsClaimable(s, urgent);
+           IsClaimable(s, urgent, now.wall);
   };
   if (std::ranges::any_of(s.queue.urgent(), is_held_up)) return {};
   return s.options.pools->Spend(row->pool, bytes, now.mono);
@@ -303,19 +313,11 @@ absl::Status Compactions::Publish(const PublishCompaction& command, Now now, Uni
     return CompactionMayNot(command.id, "publish", std::string(damage->second.message()));
   }
   if (row.type == CompactionType::kRebalance && !command.nothing_to_do) {
-    // Row ids change, so it conflicts both ways like an update of every row.
-    const std::set<Write> writes = {{row.table, row.partition, WriteOp::kUpdate}};
-    if (const auto conflict =
-            DecideCommit(writes, s.marks, s.txns.Find(row.txn)->row.snapshot_seq)) {
+    if (command.highest_write_id != s.txns.Find(row.txn)->write_ids.Of(row.table)) {
       return CompactionMayNot(
-          command.id,
-          "publish",
-          fmt::format("transaction {} changed rows during the rebalance; run it again",
-                      conflict->winner.value()));
+          command.id, "publish", "its output lacks the claim's write id; upgrade the worker");
     }
-    s.ApplyWrites(row.txn, writes, now, unit);
-    s.registry.Change(row.table)->properties[kRebalancedProperty] =
-        std::to_string(unit.seq().value());
+    SKEP_RETURN_IF_ERROR(CommitRebalance(s, row, now, unit));
   }
   if (command.promoted && row.type == CompactionType::kMinor) {
     row.type = CompactionType::kMajor;

@@ -8,6 +8,7 @@
 
 #include "server/state/compaction/compaction_rules.h"
 #include "server/state/compaction/install_lock.h"
+#include "server/state/compaction/rebalance.h"
 #include "server/state/compaction/request_checks.h"
 #include "server/state/errors.h"
 #include "server/state/impl.h"
@@ -82,8 +83,15 @@ absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction&
     s.FinishRow(*other, CompactionState::kFailed, now, unit);
     return Enqueue(command, now, unit);
   }
+  const bool is_awaited = !CanWait({.initiator = command.initiator});
   if (other != nullptr && other->state != CompactionState::kReadyForCleaning &&
-      s.options.pools->Limits(*other) && !CanWait({.initiator = command.initiator})) {
+      IsAutomaticRebalance(*other) && (is_awaited || other->type != command.type)) {
+    SKEP_RETURN_IF_ERROR(Cancel(other->id, now, unit).status());
+    s.changes.Record(table->id, partition, unit.seq());  // so that it is asked for again
+    return Enqueue(command, now, unit);
+  }
+  if (other != nullptr && other->state != CompactionState::kReadyForCleaning &&
+      s.options.pools->Limits(*other) && is_awaited) {
     if (other->state == CompactionState::kInitiated || other->type != command.type) {
       SKEP_RETURN_IF_ERROR(Cancel(other->id, now, unit).status());
       return Enqueue(command, now, unit);
@@ -107,6 +115,7 @@ absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction&
   CompactionRow row = s.NewRow(*table, partition, command, now);
   row.reason = command.reason;
   const CompactionId id = row.id;
+  MakeWayFor(s, row, now, unit);
   s.queue.Save(std::move(row), unit);
   s.Remember(command.request, RequestKind::kEnqueue, fingerprint, id.value(), 1, now, unit);
   return EnqueuedCompaction{id, true, CompactionState::kInitiated, ""};
@@ -163,7 +172,7 @@ absl::StatusOr<CompactionRow> Compactions::Cancel(CompactionId id, Now now, Unit
   CompactionRow cancelled = *row;
   cancelled.state = CompactionState::kCancelled;
   cancelled.end_time = now.wall;
-  if (!row->txn.is_none() &&
+  if (!row->txn.is_none() && row->type != CompactionType::kRebalance &&
       NamingOf(*s.registry.Find(row->table), s.options) != OutputNaming::kHive4) {
     cancelled.error =
         "a Hive 3 output that the worker completes before it notices stays in use; the next "

@@ -58,6 +58,8 @@ struct ClaimedCompaction {
   OutputNaming naming = OutputNaming::kHive4;
   std::optional<FileRecord> files = {};  // unset: the server keeps no record
   int64_t budget = 0;                    // of its pool, in bytes per second; 0: none applies
+  WriteId write_id = {};                 // of a rebalance
+  bool needs_placeholder = false;        // Trino may not see the output
 };
 struct HeartbeatCompaction {
   CompactionId id;

@@ -4,6 +4,9 @@
 #include <chrono>
 #include <cstdint>
 
+#include "storage/base/text.h"
+#include "storage/model/errors.h"
+
 namespace skep::state {
 namespace {
 
@@ -31,6 +34,12 @@ void HurryCompactions(State::Impl& s, LockId waiting, Now now) {
         s.txn_leases.Left(txn, now.mono) > kTimeToGiveWay)
       s.txn_leases.Renew(txn, now.mono, kTimeToGiveWay);
   }
+}
+
+absl::Status WithCompactionState(const absl::Status& error, CompactionState state) {
+  auto metadata = MetadataOf(error);
+  metadata["state"] = CompactionStateName(state);
+  return MakeError(ReasonOf(error), MessageOf(error), metadata);
 }
 
 bool MustGiveWay(const State::Impl& s, TxnId txn) {

@@ -11,6 +11,9 @@ namespace skep::state {
 // Shortens the leases of the compactions in the way of `waiting`, in case a worker has stalled.
 void HurryCompactions(State::Impl& s, LockId waiting, Now now);
 
+// Tells a worker what has become of the compaction whose claim it has lost.
+absl::Status WithCompactionState(const absl::Status& error, CompactionState state);
+
 // For the transaction of a compaction.
 bool MustGiveWay(const State::Impl& s, TxnId txn);
 

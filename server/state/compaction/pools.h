@@ -20,6 +20,10 @@ inline bool CanWait(const CompactionRow& row) {
   return row.initiator == "initiator" || row.initiator == "replication";
 }
 
+inline bool IsAutomaticRebalance(const CompactionRow& row) {
+  return row.type == CompactionType::kRebalance && CanWait(row);
+}
+
 // The hours and the budgets of the pools of workers. Pools are named in any form. Thread-safe.
 class Pools {
  public:

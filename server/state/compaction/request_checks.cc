@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "server/state/compaction/compaction_rules.h"
 #include "server/state/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/hive/compaction_properties.h"
 #include "storage/model/hive/row_order.h"
 #include "storage/model/hive/storage_properties.h"
@@ -19,35 +19,19 @@
 namespace skep::state {
 namespace {
 
-absl::Status CheckRebalance(const TableRow& table, int32_t buckets, const Options& options) {
+absl::Status CheckRebalance(const TableRow& table, int32_t buckets) {
   constexpr int32_t kMaxRebalanceBuckets = 4096;  // N-8
   if (buckets < 0 || buckets > kMaxRebalanceBuckets) {
     return InvalidField("bucket_count",
                         fmt::format("is {}; use 1 to {}", buckets, kMaxRebalanceBuckets));
   }
-  const auto refuse = [&](const std::string& why) {
-    return TableMayNot(table.name,
-                       "rebalance",
-                       why +
-                           "; merge its files by a major compaction, or sort them by INSERT "
-                           "OVERWRITE ... ORDER BY");
-  };
-  if (table.kind == TableKind::kInsertOnly) {
-    return refuse("it is insert-only");
-  }
-  if (table.schema.bucketing.bucketed()) {
-    return refuse("it is bucketed, so a hash decides each row's file");
-  }
-  if (options.trino.outputs_are_read_early()) {
-    return refuse("with thrift.serve_trino, Trino would see the new row ids before the commit");
-  }
-  if (NamingOf(table, options) == OutputNaming::kHive3) {
-    return TableMayNot(table.name,
-                       "rebalance",
-                       "with Hive 3 names the new row ids would be visible before the commit; set "
-                       "the table property skep.compaction.naming=hive4 for the rebalance");
-  }
-  return absl::OkStatus();
+  const absl::Status status = CheckMayRebalance(table);
+  if (status.ok()) return status;
+  return TableMayNot(table.name,
+                     "rebalance",
+                     MessageOf(status) +
+                         "; merge its files by a major compaction, or sort them by INSERT "
+                         "OVERWRITE ... ORDER BY");
 }
 
 absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properties overrides) {
@@ -65,6 +49,12 @@ absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properti
       if (type != CompactionType::kRebalance)
         return InvalidField("properties", "only a rebalance takes an order; choose that type");
       SKEP_RETURN_IF_ERROR(ParseRowOrder(one.second, table.schema.columns).status());
+      continue;
+    }
+    if (one.first == kTargetFileSizeProperty) {
+      if (type != CompactionType::kRebalance)
+        return InvalidField("properties", "only a rebalance takes a file size; choose that type");
+      SKEP_RETURN_IF_ERROR(TargetFileSizeOf(overrides).status());
       continue;
     }
     if (MayCompactionOverride(one.first)) continue;
@@ -95,7 +85,7 @@ absl::Status CheckCompactionRequest(const State::Impl& s,
             hive->second);
   }
   if (command.type == CompactionType::kRebalance) {
-    SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets, s.options));
+    SKEP_RETURN_IF_ERROR(CheckRebalance(table, command.buckets));
   } else if (command.buckets != 0) {
     return InvalidField("bucket_count", "applies only to a rebalance; leave it out");
   }

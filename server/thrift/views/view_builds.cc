@@ -181,6 +181,7 @@ hive::Materialization ChangesSinceBuild(Caller& caller,
       SKEP_ASSIGN_OR_RETURN(const auto changes,
                             state.views().TableChangesSince({{list}, {}}, now, unit));
       const state::TableChange& change = changes.tables[0];
+      if (change.rebalanced) return absl::OkStatus();
       if (change.kind == state::TableChange::Kind::kUnchanged && HasRowIds(source->kind)) continue;
       // Hive finds the new rows by the write ids in their row ids.
       if (change.kind != state::TableChange::Kind::kInsertsOnly || !HasRowIds(source->kind) ||

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/markers.h"
 #include "storage/acid/names.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -33,6 +34,7 @@ class MisreadFinder {
     if (visibility_.Judge(name.visibility) == acid::Visibility::Answer::kAborted) {
       return CheckAbortedOutput(name);
     }
+    if (name.kind == acid::DirKind::kBase) return CheckBase(name);
     const auto same = std::ranges::find_if(selection_.deltas, [&](const acid::AcidDir& chosen) {
       return KeyOf(chosen.name) == KeyOf(name);
     });
@@ -82,6 +84,11 @@ class MisreadFinder {
     return fmt::format("Trino would read {}, the output of an aborted compaction", name.name);
   }
 
+  std::string CheckBase(const acid::AcidDirName& name) const {
+    if (selection_.originals.empty() || !name.visibility.is_none()) return {};
+    return fmt::format("Trino fails on original files beside {}, which it cannot see", name.name);
+  }
+
   absl::StatusOr<std::string> CheckBatch(const acid::AcidDirName& name) const {
     const bool mixed =
         write_ids_.RangeValidity(name.min_write_id, name.max_write_id) == RangeAnswer::kSome;
@@ -128,6 +135,8 @@ absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,
                                                              const acid::Visibility& visibility) {
   SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
                         acid::SelectDirectories(listing, write_ids, visibility));
+  if (!selection.originals.empty() && fs.Stat(fs::JoinPath(dir, acid::kPlaceholderBase)).ok())
+    return TrinoMisread{fmt::format("{} hides the original files", acid::kPlaceholderBase)};
   const MisreadFinder finder(fs, dir, write_ids.ids, visibility, selection);
   for (const acid::AcidDir& listed : listing.dirs) {
     SKEP_ASSIGN_OR_RETURN(std::string cause, finder.Check(listed.name));

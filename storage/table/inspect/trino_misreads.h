@@ -27,6 +27,7 @@ struct TrinoMisread {
 // - A stream's batch with both committed and other write ids. Trino reads a delta whole or not at
 // all.
 // - The output of an aborted compaction, or two deltas for the same write ids. Trino ignores `_vN`.
+// - Original files beside a placeholder base, or beside a base that the reader does not see.
 //
 // `listing` is that of `dir`, taken after `write_ids`. Errors: those of listing and selection.
 absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,

@@ -45,13 +45,13 @@ absl::StatusOr<bool> AllRowsHaveLastWriteId(fs::FileSystem& fs, const std::strin
 
 bool MayBeRebalanced(fs::FileSystem& fs, const std::string& output_dir) {
   const auto name = acid::ParseDirName(fs::BaseName(output_dir)).value_or(std::nullopt);
-  if (!name || name->kind != acid::DirKind::kBase || name->visibility.is_none()) return false;
+  if (!name || name->kind != acid::DirKind::kBase) return false;
   const auto stat = [&](std::string_view file) {
     return fs.Stat(fs::JoinPath(output_dir, file)).status();
   };
   if (!absl::IsNotFound(stat(acid::kRebalanceFile))) return true;
   // The list of outputs and the marker came with the same release.
-  if (stat(acid::kOutputListFile).ok()) return false;
+  if (name->visibility.is_none() || stat(acid::kOutputListFile).ok()) return false;
   return AllRowsHaveLastWriteId(fs, output_dir).value_or(true);
 }
 
