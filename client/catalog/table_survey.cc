@@ -16,6 +16,7 @@
 #include "storage/compact/policy.h"
 #include "storage/format/data_format.h"
 #include "storage/fs/forwarding_file_system.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/foreign_table.h"
 #include "storage/model/values/partition_value.h"
@@ -184,10 +185,23 @@ void TableSurvey::AddObstacle(const absl::Status& problem) {
   obstacles.back().is_only_for_import = MetadataOf(problem)["field"] == "location";
 }
 
+void TableSurvey::FindRoots(fs::FileSystem& fs) {
+  const auto warehouse_of = [](const std::string& table) {
+    const std::string parent = fs::ParentPath(table);
+    return parent.ends_with(".db") ? fs::ParentPath(parent) : parent;
+  };
+  if (location.empty()) return;
+  roots = {warehouse_of(location)};
+  const Place linked = fs::Locate(fs, location);
+  if (!fs::IsUri(location) && !fs::Locate(fs, roots[0]).Holds(linked))
+    roots.push_back(warehouse_of(linked.spelling()));
+}
+
 std::vector<std::string> SurveyFiles(const SurveyContext& context,
                                      const table::RegisterScanRequest& request,
                                      TableSurvey& survey) {
   const MonoTime began = context.clock.MonoNow();
+  const size_t earlier = survey.obstacles.size();
   SurveyFileSystem fs(context.fs);
   UpkeepObserver observer(fs, request, survey);
   const auto found = table::ScanExistingTable(fs, request, &observer);
@@ -195,10 +209,10 @@ std::vector<std::string> SurveyFiles(const SurveyContext& context,
     survey.kind = found->kind;
     survey.notes.insert(survey.notes.end(), found->notes.begin(), found->notes.end());
     CheckAsCatalog(*found, survey);
-  } else if (survey.obstacles.empty() || ReasonOf(found.status()) != ErrorReason::kNotSupported) {
+  } else if (request.definition || survey.obstacles.size() == earlier) {
     observer.OnProblem(found.status());  // else the files that were refused have left no columns
   }
-  survey.needs_root = true;
+  survey.FindRoots(context.fs);
   survey.storage_calls += fs.calls();
   survey.elapsed += context.clock.MonoNow() - began;
   return observer.TakePartitions();

@@ -76,8 +76,8 @@ struct TableSurvey {
   TableName name;  // may not be a valid one
   std::string location = {};
   std::optional<TableKind> kind = {};
-  bool is_promoted = false;  // then nothing else is known
-  bool needs_root = false;   // its location must be in the daemon's warehouse
+  bool is_promoted = false;             // then nothing else is known
+  std::vector<std::string> roots = {};  // that the daemon's warehouse must have for it
   std::vector<Obstacle> obstacles = {};
   std::vector<std::string> notes = {};
   Upkeep upkeep = {};
@@ -87,6 +87,7 @@ struct TableSurvey {
 
   // Chooses the step by the error's reason.
   void AddObstacle(const absl::Status& problem);
+  void FindRoots(fs::FileSystem& fs);
 };
 
 struct SurveyContext {

@@ -98,6 +98,7 @@ class MetastoreSurvey {
   }
 
   absl::Status SurveyTables(const HiveSnapshot& hive, Surveys surveys) {
+    is_hive2_ = metastore_.is_hive2();
     std::vector<std::pair<const HiveTable*, TableSurvey*>> work;
     for (const auto& [name, table] : hive.tables()) {
       if (table.fence.empty()) work.emplace_back(&table, &surveys.at(name));
@@ -121,11 +122,11 @@ class MetastoreSurvey {
     }
     if (std::string why = WhyRowsAreUnreadable(context_.fs, row); !why.empty())
       survey.notes.push_back(std::move(why));
-    survey.needs_root = row.properties.contains(hive::kImportedManagedProperty);
+    if (row.properties.contains(hive::kImportedManagedProperty)) survey.FindRoots(context_.fs);
     SKEP_ASSIGN_OR_RETURN(const std::set<std::string> listed, CheckPartitions(table, survey));
     if (!IsTransactional(row.kind)) return absl::OkStatus();
     // Hive 2 has one list for all tables.
-    if (!metastore_.is_hive2()) survey.upkeep.aborted_writes = table.write_ids.ids.aborted.Count();
+    if (!is_hive2_) survey.upkeep.aborted_writes = table.write_ids.ids.aborted.Count();
     std::vector<std::string> unlisted =
         SurveyFiles(context_,
                     {.name = row.name,
@@ -210,6 +211,7 @@ class MetastoreSurvey {
   const SurveyContext& context_;
   std::mutex mutex_;  // for the metastore, while tables are surveyed
   hive::MetastoreClient& metastore_;
+  bool is_hive2_ = false;
   Surveys done_;
 };
 

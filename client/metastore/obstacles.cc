@@ -133,8 +133,12 @@ absl::Status Obstacles::AddFixedTypes(hive::MetastoreClient& metastore,
 }
 
 void Obstacles::AddOthers(const std::vector<TableSurvey>& tables) {
-  const std::string named = JoinText(found_, "\n", MessageOf);
+  std::map<std::string, std::string> by_table;  // with whose name each message begins
+  for (const std::string& text : Transformed(found_, MessageOf))
+    by_table[text.substr(0, text.find_first_of(" :"))] += text;
   for (const TableSurvey& table : tables) {
+    const std::string named =
+        by_table[table.name.ToString()] + by_table[table.name.database + ".*"];
     for (const Obstacle& obstacle : table.obstacles) {
       if (obstacle.stops_promotion() && named.find(obstacle.why) == std::string::npos)
         Add(table.name, obstacle.why);

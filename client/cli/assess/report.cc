@@ -182,11 +182,8 @@ void AddMetastoreFindings(const client::Assessment& assessment, Json& report) {
 // The fewest warehouses that hold the tables.
 std::string SettingsFor(const client::Assessment& assessment) {
   std::set<std::string> all;
-  for (const TableSurvey& table : assessment.tables) {
-    if (!table.needs_root || table.location.empty()) continue;
-    const std::string parent = fs::ParentPath(table.location);
-    all.insert(parent.ends_with(".db") ? fs::ParentPath(parent) : parent);
-  }
+  for (const TableSurvey& table : assessment.tables)
+    all.insert(table.roots.begin(), table.roots.end());
   std::vector<std::string> roots;
   for (const std::string& root : all) {
     if (!IsInRoots(root, roots)) roots.push_back(root);
@@ -229,6 +226,7 @@ void AddPlan(const client::Assessment& assessment, const Assess& options, Json& 
   }
   const std::string flags = MetastoreFlags(options.metastore);
   std::string followed;
+  bool follows_all = options.only.empty();
   std::vector<std::string> commands;
   int64_t turn = 0;
   for (const auto& group : client::OrderForPromotion(names, assessment.views)) {
@@ -241,18 +239,22 @@ void AddPlan(const client::Assessment& assessment, const Assess& options, Json& 
                                                          {"waitsFor", totals.in_way},
                                                          {"pauseSeconds", totals.pause}});
       json.update(totals.ToJson());
-      if (totals.verdicts["ready"] + totals.verdicts["afterStep"] == 0) continue;
+      const bool is_valid = MakeDatabaseName(name).ok();
+      const bool has_any = totals.verdicts["ready"] + totals.verdicts["afterStep"] > 0;
+      follows_all &= is_valid && has_any;
+      if (!has_any) continue;
       const std::string all = " " + ShellWord(name + ".*");
-      if (MakeDatabaseName(name).ok()) followed += all;
+      if (is_valid) followed += all;
       if (assessment.can_promote && !totals.in_way.empty()) continue;
       if (assessment.can_promote) commands.push_back("skepctl promote" + all + flags);
       commands.insert(commands.end(), totals.upgrades.begin(), totals.upgrades.end());
     }
   }
   if (!followed.empty()) {
-    commands.insert(
-        commands.begin(),
-        assessment.can_promote ? "skepctl replicate" + followed + flags : ImportCommand(options));
+    commands.insert(commands.begin(),
+                    assessment.can_promote
+                        ? "skepctl replicate" + (follows_all ? " '*.*'" : followed) + flags
+                        : ImportCommand(options));
   }
   report["commands"] = Transformed(commands, Printable);
 }

@@ -27,21 +27,12 @@ os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client
 sys.path.append(f"{BUILD}/tests/support/hive")
 
 from tests.bench.cli.bench_support import daemon, report
+from tests.bench.metastore.many_partitions import add_partitions
 from tests.support.harness import SKEPCTL
 from tests.support.hive.metastore_harness import MetastoreTest
 from tests.support.hive.metastore_servers import connected, running
 
 TABLES, PARTITIONS, RUNS = 1000, 100, 7
-# Through Thrift, so many partitions would take a quarter of an hour.
-ADD_PARTITIONS = f"""
-CREATE TEMP TABLE n AS SELECT 1e6::int + row_number() OVER () AS id, p, "TBL_ID", s.* FROM "TBLS" JOIN "SDS" s USING ("SD_ID"),
-  generate_series(1, {PARTITIONS}) p WHERE "TBL_NAME" LIKE 'many%';
-INSERT INTO "SERDES" ("SERDE_ID", "SLIB") SELECT id, "SLIB" FROM n JOIN "SERDES" USING ("SERDE_ID");
-INSERT INTO "SDS" ("SD_ID", "SERDE_ID", "LOCATION", "CD_ID", "INPUT_FORMAT", "OUTPUT_FORMAT", "NUM_BUCKETS", "IS_COMPRESSED", "IS_STOREDASSUBDIRECTORIES")
-  SELECT id, id, "LOCATION" || '/p=' || p, "CD_ID", "INPUT_FORMAT", "OUTPUT_FORMAT", -1, false, false FROM n;
-INSERT INTO "PARTITIONS" ("PART_ID", "SD_ID", "TBL_ID", "PART_NAME", "CREATE_TIME", "LAST_ACCESS_TIME") SELECT id, id, "TBL_ID", 'p=' || p, 1, 0 FROM n;
-INSERT INTO "PARTITION_KEY_VALS" ("PART_ID", "PART_KEY_VAL", "INTEGER_IDX") SELECT id, p, 0 FROM n;
-ANALYZE;"""
 
 
 def spread(values):
@@ -68,7 +59,7 @@ class Follow(MetastoreTest):
             directory = self.define(f"many{table}", partitioned=True)
             for partition in range(PARTITIONS):
                 (directory / f"p={partition + 1}").mkdir()
-        subprocess.run(self.postgres["SKEP_TEST_SQL"], shell=True, input=ADD_PARTITIONS, text=True, check=True)
+        add_partitions(self.postgres, 1, PARTITIONS)
         commands = [[SKEPCTL]]
         if ARGUMENTS.earlier:
             commands.append(self.enterContext(daemon(ARGUMENTS.earlier))[0])

@@ -152,6 +152,8 @@ class TableCases(RemoteTest):
         self.ctl("export", table, f"{self.warehouse.root}-export")
         self.ctl("import", f"{self.warehouse.root}-export", "--as", imported)
         self.assertEqual(self.keys(imported), [1, 2])
+        (assessed,) = json.loads(self.ctl("assess", self.uri(table), "--json"))["tables"]
+        self.assertEqual((assessed["verdict"], assessed["deltas"], assessed["deltaBytes"] > 0), ("ready", 2, True))
 
     def test_locations(self) -> None:
         table, local = self.new_name(), self.new_name()

@@ -11,6 +11,17 @@ from tests.support.daemon.replica_case import ReplicaCase, Site
 from tests.support.harness import SKEPCTL, json_lines, wait_for
 
 
+class AllDatabases(ReplicaCase):
+    def test_all_are_replicated_and_promoted(self):
+        self.sql("CREATE TABLE t (k int); CREATE DATABASE second; CREATE TABLE second.u (k int); INSERT INTO second.u VALUES (1);"
+                 f"CREATE DATABASE third; CREATE EXTERNAL TABLE third.x (k int) LOCATION '{self.home}/x'")
+        self.target.ctl("sql", "CREATE DATABASE own; CREATE TABLE own.t (k int)")
+        self.target.fails("names no table", "promote", "*.*", "--yes")
+        self.ctl("replicate", "*.*", "--to", self.target.env["SKEP_ENDPOINT"])
+        self.assertEqual(set(json.loads(self.target.ctl("promote", "*.*", "--yes", "--json"))["tables"]), {self.table, "second.u"})
+        self.target.assert_rows("second.u", [{"k": 1}])
+
+
 class Following(ReplicaCase):
     def test_only_what_is_new_is_copied_and_replaced_files_are_cleaned(self):
         self.sql("CREATE TABLE t (k int) PARTITIONED BY (p int); INSERT INTO t VALUES (1, 1), (2, 1), (3, 2)")
