@@ -100,11 +100,12 @@ absl::StatusOr<Source> Source::Open(std::shared_ptr<client::TransactionCore> cor
                                     const Warnings& warn) {
   SKEP_ASSIGN_OR_RETURN(client::TableInfo table, core->GetTable(name));
   if (!IsTransactional(table.kind)) {
-    return MakeError(ErrorReason::kTableNotTransactional,
-                     name.ToString() +
-                         " is not transactional; Iceberg's own procedures migrate an "
-                         "external table",
-                     {{"table", name.ToString()}});
+    return MakeError(
+        ErrorReason::kTableNotTransactional,
+        name.ToString() +
+            " is not transactional; Iceberg's own procedures migrate an external table "
+            "of ORC, Parquet or Avro. Copy any other with CREATE TABLE ... AS SELECT",
+        {{"table", name.ToString()}});
   }
   SKEP_ASSIGN_OR_RETURN(
       const auto scan,

@@ -105,6 +105,12 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenRowSource(fs::FileSystem& fs,
   if (head.starts_with("PK\x03\x04") || head.starts_with("\xD0\xCF\x11\xE0")) {
     return InputError(input->name(), "is a spreadsheet or a zip archive; save it as CSV");
   }
+  if (LooksBinary(head) && binary == FileFormat::kOther) {
+    return InputError(
+        input->name(),
+        "is a SequenceFile or an RCFile, which does not record its columns. Define an "
+        "external table over its directory, and copy that with INSERT INTO ... SELECT");
+  }
   if (LooksBinary(head)) {
     return InputError(input->name(),
                       "is not UTF-8 text, Parquet, ORC or Avro. For other text give --encoding, "

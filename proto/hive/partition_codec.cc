@@ -10,6 +10,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/hive_storage.h"
 #include "storage/model/place.h"
 
@@ -19,6 +20,22 @@ namespace {
 FileFormat FormatOf(const StorageDescriptor& sd) {
   return sd.storedAsSubDirectories ? FileFormat::kOther
                                    : FormatOfClasses(sd.inputFormat, sd.serdeInfo.serializationLib);
+}
+
+HadoopFormat HadoopFormatIn(const StorageDescriptor& sd) {
+  return HadoopFormatOf(sd.inputFormat, sd.serdeInfo.serializationLib);
+}
+
+// Hive reads a binary RCFile with its partition's types, and then converts the values.
+bool StoresOtherTypes(const StorageDescriptor& partition, const StorageDescriptor& table) {
+  if (HadoopFormatIn(partition) != HadoopFormat::kBinaryRcFile) return false;
+  for (size_t i = 0; i < std::min(partition.cols.size(), table.cols.size()); ++i) {
+    if (partition.cols[i].type == table.cols[i].type) continue;
+    const auto stored = ParseMetastoreType(partition.cols[i].type);
+    const auto declared = ParseMetastoreType(table.cols[i].type);
+    if (!stored.ok() || !declared.ok() || !SameInBinaryRcFile(*stored, *declared)) return true;
+  }
+  return false;
 }
 
 // For a partition that was set with SetPartitions, and so has no descriptor.
@@ -44,8 +61,11 @@ PartitionCodec::PartitionCodec(const CatalogTable& table, Lookup lookup, bool lo
 std::optional<PartitionStorage> PartitionCodec::StorageFor(const StorageDescriptor& sd) const {
   const FileFormat format = FormatOf(sd);
   const SerDeInfo& serde = sd.serdeInfo;
+  const HadoopFormat hadoop = HadoopFormatIn(sd);
   const bool same_serde = serde.serializationLib == descriptor_.serdeInfo.serializationLib &&
-                          serde.parameters == descriptor_.serdeInfo.parameters;
+                          serde.parameters == descriptor_.serdeInfo.parameters &&
+                          hadoop == HadoopFormatIn(descriptor_) &&
+                          !StoresOtherTypes(sd, descriptor_);
   const bool is_text =
       format == FileFormat::kText || IsOtherText(sd.inputFormat, serde.serializationLib);
   if (sd.inputFormat.empty() ||
@@ -53,8 +73,12 @@ std::optional<PartitionStorage> PartitionCodec::StorageFor(const StorageDescript
        (same_serde || (format != FileFormat::kText && format != FileFormat::kOther))))
     return std::nullopt;
   PartitionStorage storage{.format = format};
-  if (!is_text) return storage;
+  if (!is_text && hadoop == HadoopFormat::kNone) return storage;
   storage.properties = serde.parameters;
+  if (!is_text) storage.properties[std::string(kInputFormatProperty)] = sd.inputFormat;
+  if (hadoop == HadoopFormat::kBinaryRcFile)
+    storage.properties[std::string(kRcFileTypesProperty)] =
+        JoinText(sd.cols, ";", [](const FieldSchema& one) { return one.type; });
   storage.properties[std::string(kSerdeProperty)] = serde.serializationLib;
   // Hive applies the table's own parameters to all partitions.
   for (const auto& [key, value] : table_.properties) {

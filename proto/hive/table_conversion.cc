@@ -45,14 +45,15 @@ FormatClasses ClassesOf(const TableRow& table) {
   }
   const std::string input = PropertyIgnoreCase(table.properties, kInputFormatProperty);
   const std::string serde = PropertyIgnoreCase(table.properties, kSerdeProperty);
-  // SQL keeps the word after STORED AS.
-  if (AsciiEqualsIgnoreCase(input, "RCFILE")) {
+  // SQL keeps the word after STORED AS, or else only the input format.
+  if (AsciiEqualsIgnoreCase(input, "RCFILE") || input == io + "RCFileInputFormat") {
     return {io + "RCFileInputFormat",
             io + "RCFileOutputFormat",
             serde.empty() ? serde2 + "columnar.LazyBinaryColumnarSerDe" : serde};
   }
-  if (AsciiEqualsIgnoreCase(input, "SEQUENCEFILE")) {
-    return {"org.apache.hadoop.mapred.SequenceFileInputFormat",
+  const std::string sequence = "org.apache.hadoop.mapred.SequenceFileInputFormat";
+  if (AsciiEqualsIgnoreCase(input, "SEQUENCEFILE") || input == sequence) {
+    return {sequence,
             io + "HiveSequenceFileOutputFormat",
             serde.empty() ? serde2 + "lazy.LazySimpleSerDe" : serde};
   }

@@ -19,6 +19,7 @@ target_link_libraries(skep_orc_proto PUBLIC protobuf::libprotobuf)
 
 skep_module(storage_format PROFILE arrow SOURCES *.cc */*.cc orc/*/*.cc
   HOT arrow_types.cc column_builder.cc convert_out.cc convert_scalar.cc json_text.cc key_set.cc value_text.cc text/*_codec.cc orc/*.cc orc/*/*.cc
+      text/line_reader.cc hadoop/binary_cells.cc hadoop/codec.cc hadoop/hadoop_file.cc hadoop/*_reader.cc
   # The loops of the decoders gain a third from being vectorised.
   VECTORIZED orc/encoding/bit_unpack.cc orc/encoding/rle.cc orc/read/read_decimals.cc orc/read/read_numbers.cc
              orc/read/read_text.cc orc/read/read_timestamps.cc orc/read/spread.cc compare_values.cc

@@ -2,9 +2,11 @@
 
 #include "storage/format/avro/avro_format.h"
 #include "storage/format/file_errors.h"
+#include "storage/format/hadoop/hadoop_format.h"
 #include "storage/format/orc/orc_format.h"
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/format/text/line_format.h"
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
@@ -65,6 +67,8 @@ absl::StatusOr<std::unique_ptr<DataFormat>> MakeDataFormat(fs::FileSystem& fs,
   if (IsOtherText(PropertyIgnoreCase(properties, kInputFormatProperty),
                   PropertyIgnoreCase(properties, kSerdeProperty)))
     return MakeLineFormat(fs, properties);
+  if (HadoopFormatOf(format, properties) != HadoopFormat::kNone)
+    return MakeHadoopFormat(fs, properties);
   return std::make_unique<OpaqueFormat>(properties);
 }
 

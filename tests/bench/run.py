@@ -34,7 +34,7 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
                           *(["--earlier", options.earlier] if options.earlier else [])),
         "sql": script("cli/sql", *hive(options.hive_run)),
         **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill", "wide")},
-        **{name: script(f"cli/{name}") for name in ("small_partitions", "expressions", "rows", "survey", "sort", "ranking")},
+        **{name: script(f"cli/{name}") for name in ("small_partitions", "expressions", "rows", "survey", "sort", "ranking", "hadoop")},
         "past": script("cli/past"),
         "ingest": script("cli/ingest"),
         "python": script("cli/python"),

@@ -251,8 +251,9 @@ void AlterMethods::AlterExternal(const hive::CatalogTable& current,
   const hive::StorageDescriptor descriptor = hive::FromCatalog(wanted).sd;
   if (cascade && next.schema.columns != row.schema.columns)
     wire::ToProto(DescriptorsWith(row, descriptor.cols), request.mutable_attachments());
-  if (const auto former =
-          TablePartitions(caller_, wanted).codec().StorageFor(hive::FromCatalog(current).sd))
+  hive::StorageDescriptor of_partitions = hive::FromCatalog(current).sd;
+  if (cascade) of_partitions.cols = descriptor.cols;
+  if (const auto former = TablePartitions(caller_, wanted).codec().StorageFor(of_partitions))
     wire::ToProto(StoredPartition{"", *former}, request.mutable_former_storage());
   std::optional<TableMove> move;
   if (const std::string directory =

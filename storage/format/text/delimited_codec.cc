@@ -44,7 +44,7 @@ size_t SeparatorLevels(const HiveType& type) {
   return IsPrimitive(type) ? 0 : below + (type.kind == TypeKind::kMap ? 2 : 1);
 }
 
-class DelimitedCodec final : public LineCodec {
+class DelimitedCodec final : public FieldCodec {
  public:
   DelimitedCodec(std::vector<Column> columns, const Properties& properties, size_t levels)
       : columns_(std::move(columns)),
@@ -91,6 +91,8 @@ class DelimitedCodec final : public LineCodec {
     }
     return absl::OkStatus();
   }
+
+  void ParseField(std::string_view text, ColumnBuilder& out) override { ParseValue(text, 1, out); }
 
   absl::Status Format(const arrow::RecordBatch& rows, int64_t row, std::string* out) override {
     for (size_t i = 0; i < columns_.size(); ++i) {
@@ -313,8 +315,8 @@ bool DecodeStrictBase64(std::string_view text, std::string* bytes) {
          absl::Base64Unescape({text.data(), text.size()}, bytes);
 }
 
-absl::StatusOr<std::unique_ptr<LineCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
-                                                              const Properties& properties) {
+absl::StatusOr<std::unique_ptr<FieldCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
+                                                               const Properties& properties) {
   size_t levels = 1;
   for (const Column& column : columns) {
     levels = std::max(levels, 1 + SeparatorLevels(column.type));

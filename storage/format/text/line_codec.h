@@ -45,9 +45,16 @@ class LineCodec {
   bool missed_ = false;
 };
 
+// Delimited text, whose fields are also the cells of ColumnarSerDe.
+class FieldCodec : public LineCodec {
+ public:
+  // Appends one value, which is null if the text is malformed.
+  virtual void ParseField(std::string_view text, ColumnBuilder& out) = 0;
+};
+
 // These fail with kNotSupported for settings that they cannot handle.
-absl::StatusOr<std::unique_ptr<LineCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
-                                                              const Properties& properties);
+absl::StatusOr<std::unique_ptr<FieldCodec>> MakeDelimitedCodec(const std::vector<Column>& columns,
+                                                               const Properties& properties);
 absl::StatusOr<std::unique_ptr<LineCodec>> MakeCsvCodec(const std::vector<Column>& columns,
                                                         const Properties& properties);
 std::unique_ptr<LineCodec> MakeJsonCodec(const std::vector<Column>& columns,

@@ -1,22 +1,16 @@
 #include "storage/format/text/line_format.h"
 
 #include <algorithm>
-#include <deque>
-#include <map>
-#include <optional>
 #include <utility>
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 #include <arrow/api.h>
 #include <fmt/format.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/format/arrow_files.h"
 #include "storage/format/file_errors.h"
-#include "storage/format/text/line_codec.h"
+#include "storage/format/text/line_reader.h"
 #include "storage/format/text/text_blocks.h"
-#include "storage/model/hive/storage_properties.h"
 
 namespace skep::format {
 namespace {
@@ -24,117 +18,42 @@ namespace {
 constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
 constexpr size_t kMaxLineBytes = 256 << 20;
 
-// Tells from a file's first lines whether another delimiter than the table's separates its fields.
-// Hive lets a line lack its last fields, so the absence of the table's shows nothing by itself.
-class DelimiterCheck {
+class TextFileReader final : public LineReader {
  public:
-  DelimiterCheck(std::string delimiter, int64_t columns)
-      : delimiter_(std::move(delimiter)), gaps_(columns - 1) {}
-
-  void Observe(std::string_view line) {
-    constexpr int kSampleLines = 100;
-    if (lines_ == kSampleLines || line.empty() || gaps_ == 0 || delimiter_.empty()) return;
-    ++lines_;
-    if (const std::optional<char> other = OtherDelimiter(line)) ++lines_with_[*other];
-  }
-
-  std::string warning() const {
-    for (const auto& [other, lines] : lines_with_) {
-      if (2 * lines <= lines_) continue;
-      return fmt::format(
-          "has {} between its fields, but the table's delimiter is {}; check ROW FORMAT in the DDL",
-          Literal({&other, 1}),
-          Literal(delimiter_));
-    }
-    return "";
-  }
-
- private:
-  static std::string Literal(std::string_view text) {
-    return "'" + absl::CEscape({text.data(), text.size()}) + "'";
-  }
-
-  std::optional<char> OtherDelimiter(std::string_view line) const {
-    if (line.find(delimiter_) == std::string_view::npos) {
-      for (const char other : std::string_view("\x01\t|;,")) {
-        if (line.find(other) != std::string_view::npos) return other;
-      }
-      return std::ranges::count(line, ' ') >= gaps_ ? std::optional(' ') : std::nullopt;
-    }
-    // Values may have the table's delimiter, if that is a comma or the like.
-    if (delimiter_.size() > 1 || !absl::ascii_isprint(delimiter_[0]) ||
-        std::ranges::count(line, delimiter_[0]) >= gaps_)
-      return std::nullopt;
-    for (const char other : {'\x01', '\t', '|', ';'}) {
-      if (std::ranges::count(line, other) == gaps_) return other;
-    }
-    return std::nullopt;
-  }
-
-  const std::string delimiter_;
-  const int64_t gaps_;  // between the columns
-  int lines_ = 0;
-  std::map<char, int> lines_with_;
-};
-
-class LineReader final : public RowReader {
- public:
-  LineReader(std::string path,
-             std::vector<Column> columns,
-             std::unique_ptr<LineCodec> codec,
-             int64_t header_lines,
-             int64_t footer_lines)
-      : path_(std::move(path)),
-        columns_(std::move(columns)),
-        codec_(std::move(codec)),
-        header_lines_(header_lines),
-        footer_lines_(footer_lines),
-        rows_(columns_),
-        delimiters_(codec_->delimiter(), std::ssize(columns_)) {}
+  TextFileReader(std::string path,
+                 std::vector<Column> columns,
+                 std::unique_ptr<LineCodec> codec,
+                 const Properties& properties)
+      : LineReader(std::move(path), std::move(columns), std::move(codec), properties) {}
 
   absl::Status Open(fs::FileSystem& fs) {
-    SKEP_ASSIGN_OR_RETURN(input_, OpenTextBlocks(fs, path_));
+    SKEP_ASSIGN_OR_RETURN(input_, OpenTextBlocks(fs, path()));
     SKEP_RETURN_IF_ERROR(Fill());
     if (const FileFormat found = DetectFormat(buffer_); found != FileFormat::kText) {
       return UnsupportedFile(
-          path_,
+          path(),
           fmt::format(
               "is not a text file, but in the format {}; check the format in the table's DDL",
               FileFormatName(found)));
     }
     if ((buffer_.starts_with("\xff\xfe") || buffer_.starts_with("\xfe\xff")) &&
         buffer_.find('\0') != std::string::npos)
-      return UnsupportedFile(path_, "is in UTF-16; convert it to UTF-8, or use `skepctl ingest`");
+      return UnsupportedFile(path(), "is in UTF-16; convert it to UTF-8, or use `skepctl ingest`");
     if (buffer_.starts_with("\x1f\x8b\x08"))
-      return UnsupportedFile(path_, "is compressed with gzip; end its name with .gz");
+      return UnsupportedFile(path(), "is compressed with gzip; end its name with .gz");
     if (buffer_.starts_with(kUtf8Bom)) position_ = kUtf8Bom.size();
     return absl::OkStatus();
   }
 
-  const std::vector<Column>& columns() const override { return columns_; }
-  absl::Status Start(const std::vector<std::string>& names) override {
-    std::vector<Column> wanted = columns_;
-    std::erase_if(
-        wanted, [&](const Column& column) { return std::ranges::count(names, column.name) == 0; });
-    return codec_->StartReading(wanted);
-  }
-  std::string warning() const override {
-    if (std::string other = delimiters_.warning(); !other.empty()) return other;
-    return codec_->understood_nothing()
-               ? "has no field that fits the table's columns, so all its values read as null; "
-                 "check the columns, format and delimiters in the DDL"
-               : "";
-  }
-
   absl::StatusOr<BatchPtr> Next() override {
-    while (rows_.column(0).length() == 0) {
+    while (rows() == 0) {
       if (at_end_ && position_ == buffer_.size()) return nullptr;
       SKEP_RETURN_IF_ERROR(ParseBufferedLines());
-      if (rows_.column(0).length() < kReadBatchRows) SKEP_RETURN_IF_ERROR(Fill());
+      if (rows() < kReadBatchRows) SKEP_RETURN_IF_ERROR(Fill());
       // So that a small file is one batch, with its last line.
       if (at_end_) SKEP_RETURN_IF_ERROR(ParseBufferedLines());
     }
-    return rows_.Finish(rows_.column(0).length());
+    return FinishBatch();
   }
 
  private:
@@ -149,56 +68,31 @@ class LineReader final : public RowReader {
 
   // As in Hadoop, a line ends with LF, CR or CRLF.
   absl::Status ParseBufferedLines() {
-    while (position_ < buffer_.size() && rows_.column(0).length() < kReadBatchRows) {
+    while (position_ < buffer_.size() && rows() < kReadBatchRows) {
       const std::string_view rest = std::string_view{buffer_}.substr(position_);
       const auto is_break = [](char c) { return c == '\n' || c == '\r'; };
       const size_t end = std::find_if(rest.begin() + scanned_, rest.end(), is_break) - rest.begin();
       if (end > kMaxLineBytes) {
-        return DamagedFile(path_,
+        return DamagedFile(path(),
                            fmt::format("line {} is longer than the limit of {} MiB; check that it "
                                        "is a text file with line breaks, and replace or remove it",
-                                       line_ + 1,
+                                       lines() + 1,
                                        kMaxLineBytes >> 20));
       }
       const bool complete = end + 1 < rest.size() || at_end_;
       scanned_ = complete ? 0 : end;
       if (!complete) break;
       position_ += std::min(rest.size(), end + (rest.substr(end, 2) == "\r\n" ? 2 : 1));
-      if (++line_ > header_lines_) SKEP_RETURN_IF_ERROR(ParseLine(rest.substr(0, end)));
+      SKEP_RETURN_IF_ERROR(AddLine(rest.substr(0, end)));
     }
     return absl::OkStatus();
   }
 
-  absl::Status ParseLine(std::string_view line) {
-    if (footer_lines_ > 0) {
-      if (std::ssize(last_lines_) > footer_lines_) last_lines_.pop_front();
-      last_lines_.emplace_back(line);
-      if (std::ssize(last_lines_) <= footer_lines_) return absl::OkStatus();
-      line = last_lines_.front();
-    }
-    delimiters_.Observe(line);
-    const absl::Status status = codec_->Parse(line, rows_);
-    if (status.ok()) return absl::OkStatus();
-    const std::string problem =
-        fmt::format("line {}: {}", line_ - footer_lines_, MessageOf(status));
-    return ReasonOf(status) == ErrorReason::kInvalidRequest ? DamagedFile(path_, problem)
-                                                            : UnsupportedFile(path_, problem);
-  }
-
-  const std::string path_;
-  const std::vector<Column> columns_;
-  const std::unique_ptr<LineCodec> codec_;
-  const int64_t header_lines_;
-  const int64_t footer_lines_;
-  BatchBuilder rows_;
-  DelimiterCheck delimiters_;
   TextBlocks input_;
-  std::deque<std::string> last_lines_;  // which may turn out to be the footer
   std::string buffer_;
   size_t position_ = 0;
   size_t scanned_ = 0;  // bytes from `position_` that are known to hold no line break
   bool at_end_ = false;
-  int64_t line_ = 0;
 };
 
 class LineWriter final : public RowWriter {
@@ -239,16 +133,16 @@ class LineFormat final : public DataFormat {
 
   absl::StatusOr<std::unique_ptr<RowReader>> OpenReader(
       const std::string& path, const std::vector<Column>& table_columns) override {
-    SKEP_ASSIGN_OR_RETURN(auto codec, MakeCodec(path, table_columns));
-    auto reader = std::make_unique<LineReader>(
-        path, table_columns, std::move(codec), header_lines_, footer_lines_);
+    SKEP_ASSIGN_OR_RETURN(auto codec, MakeLineCodec(path, table_columns, properties_));
+    auto reader =
+        std::make_unique<TextFileReader>(path, table_columns, std::move(codec), properties_);
     SKEP_RETURN_IF_ERROR(reader->Open(fs_));
     return reader;
   }
 
   absl::StatusOr<std::unique_ptr<RowWriter>> CreateWriter(
       const std::string& path, const std::vector<Column>& columns) override {
-    SKEP_ASSIGN_OR_RETURN(auto codec, MakeCodec(path, columns));
+    SKEP_ASSIGN_OR_RETURN(auto codec, MakeLineCodec(path, columns, properties_));
     SKEP_RETURN_IF_ERROR(codec->StartWriting());
     if (footer_lines_ > 0)
       return UnsupportedFile(path, "a table with skip.footer.line.count takes rows only by `load`");
@@ -258,7 +152,7 @@ class LineFormat final : public DataFormat {
   }
 
   absl::StatusOr<std::string> MergeKey(const std::string& path) override {
-    if (header_lines_ > 0 || footer_lines_ > 0 || !UnsupportedSetting().empty() ||
+    if (header_lines_ > 0 || footer_lines_ > 0 || !PropertyThatChangesLines(properties_).empty() ||
         HasCodecSuffix(path)) {
       return std::string();
     }
@@ -289,29 +183,8 @@ class LineFormat final : public DataFormat {
   }
 
  private:
-  std::string Property(std::string_view key) const { return PropertyIgnoreCase(properties_, key); }
-  int64_t Count(std::string_view key) const { return ParseInt64(Property(key)).value_or(0); }
-
-  // A property that changes where lines end or how they are encoded.
-  std::string UnsupportedSetting() const {
-    if (!Property("textinputformat.record.delimiter").empty()) {
-      return "textinputformat.record.delimiter";
-    }
-    const std::string encoding = AsciiLower(Property("serialization.encoding"));
-    return encoding.empty() || encoding == "utf-8" || encoding == "utf8" ? ""
-                                                                         : "serialization.encoding";
-  }
-
-  absl::StatusOr<std::unique_ptr<LineCodec>> MakeCodec(const std::string& path,
-                                                       const std::vector<Column>& columns) const {
-    std::string setting = UnsupportedSetting();
-    if (!Property("timestamp.formats").empty()) setting = "timestamp.formats";
-    if (!setting.empty()) {
-      return UnsupportedFile(path, "the table property " + setting + " is not supported; use Hive");
-    }
-    if (IsJsonSerde(Property(kSerdeProperty))) return MakeJsonCodec(columns, properties_);
-    if (IsCsvSerde(Property(kSerdeProperty))) return MakeCsvCodec(columns, properties_);
-    return MakeDelimitedCodec(columns, properties_);
+  int64_t Count(std::string_view key) const {
+    return ParseInt64(PropertyIgnoreCase(properties_, key)).value_or(0);
   }
 
   fs::FileSystem& fs_;

@@ -52,11 +52,9 @@ class HadoopBlocks {
     }
     SKEP_ASSIGN_OR_RETURN(const size_t length, ReadLength());
     SKEP_ASSIGN_OR_RETURN(const std::string chunk, Read(length));
-    std::string text(orc::MostDecompressed(codec_, chunk, std::min(left_in_block_, kMaxChunkBytes)),
-                     '\0');
-    text.resize(orc::Decompress(codec_, chunk, reinterpret_cast<uint8_t*>(text.data()), text.size())
-                    .value_or(0));
-    if (text.empty()) return Unreadable();
+    std::string text;
+    if (!AppendHadoopChunk(codec_, chunk, std::min(left_in_block_, kMaxChunkBytes), &text))
+      return Unreadable();
     left_in_block_ -= text.size();
     understood_ = true;
     return text;
@@ -96,6 +94,20 @@ class HadoopBlocks {
 };
 
 }  // namespace
+
+bool AppendHadoopChunk(orc::Compression codec,
+                       std::string_view chunk,
+                       size_t limit,
+                       std::string* out) {
+  constexpr size_t kBestRatio = 256;  // of any of the three codecs
+  const size_t start = out->size();
+  const size_t room =
+      orc::MostDecompressed(codec, chunk, std::min(limit, chunk.size() * kBestRatio));
+  out->resize(start + room);
+  auto* const bytes = reinterpret_cast<uint8_t*>(out->data() + start);
+  out->resize(start + orc::Decompress(codec, chunk, bytes, room).value_or(0));
+  return out->size() > start;
+}
 
 bool HasCodecSuffix(const std::string& path) {
   return CodecOf(path, kStreamSuffixes) || CodecOf(path, kBlockSuffixes) || IsLzopName(path);

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "storage/base/text.h"
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/storage_properties.h"
 
 namespace skep {
@@ -29,7 +30,7 @@ inline bool ChangesDelimiters(FileFormat format,
                               const Properties& before,
                               const Properties& after) {
   const bool is_text =
-      format == FileFormat::kText ||
+      format == FileFormat::kText || HadoopFormatOf(format, before) != HadoopFormat::kNone ||
       (format == FileFormat::kOther && IsOtherText(PropertyIgnoreCase(before, kInputFormatProperty),
                                                    PropertyIgnoreCase(before, kSerdeProperty)));
   return is_text && std::ranges::any_of(kDelimiterProperties, [&](std::string_view key) {

@@ -57,6 +57,7 @@ const Known kKnown[] = {
     {.name = "orc.row.index.stride", .range = {{1000, std::numeric_limits<int32_t>::max()}}},
     {.name = "orc.bloom.filter.fpp", .fraction = true},
     {.name = "orc.proleptic.gregorian.default", .words = kBooleans},
+    {.name = "skep.rcfile.proleptic.gregorian", .words = kBooleans},
 };
 
 bool IsAllowed(const Known& known, std::string_view value) {

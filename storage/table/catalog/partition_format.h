@@ -1,5 +1,6 @@
 #pragma once
 
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/properties/internal_keys.h"
 #include "storage/model/table.h"
@@ -13,7 +14,8 @@ Table AsStoredIn(Table table, const PartitionStorage& storage) {
   if (storage.format) {
     table.format = *storage.format;
     std::erase_if(table.properties, [](const auto& one) {
-      return !IsInternalProperty(one.first) && one.first != kTimeZoneProperty;
+      return !IsInternalProperty(one.first) && one.first != kTimeZoneProperty &&
+             one.first != kRcFileZoneProperty && one.first != kRcFileCalendarProperty;
     });
   }
   for (const auto& [key, value] : storage.properties) {

@@ -10,6 +10,7 @@
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/field_names.h"
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/rewrite_advice.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/table/catalog/partition_format.h"
@@ -52,6 +53,22 @@ bool TrinoMisreads(FileFormat format, const HiveType& stored, const HiveType& de
       break;
   }
   return format == FileFormat::kParquet && declared.kind == TypeKind::kFloat;
+}
+
+// A binary RCFile does not record its types. Returns what would be wrong, or an empty string.
+absl::StatusOr<std::string> HarmToBinaryRcFile(const TableRow& table,
+                                               const ChangedColumns& changed) {
+  if (HadoopFormatOf(table.format, table.properties) != HadoopFormat::kBinaryRcFile) return "";
+  SKEP_ASSIGN_OR_RETURN(const auto before, RcFileColumns(table.schema.columns, table.properties));
+  SKEP_ASSIGN_OR_RETURN(const auto after, RcFileColumns(changed.columns, table.properties));
+  for (size_t i = 0; i < after.size(); ++i) {
+    if (changed.origins[i] != i || SameInBinaryRcFile(before[i].type, after[i].type)) continue;
+    return fmt::format("`{}` is stored as {}, whose bytes would be misread as {}",
+                       after[i].name,
+                       before[i].type.ToString(),
+                       after[i].type.ToString());
+  }
+  return "";
 }
 
 // Prefers the property that Hive obeys too.
@@ -192,6 +209,8 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
   if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
     return RefuseFile(file.path, "the last column takes the rest of each line");
   }
+  SKEP_ASSIGN_OR_RETURN(const std::string harm, HarmToBinaryRcFile(table_, changed_));
+  if (!harm.empty()) return RefuseFile(file.path, harm);
   SKEP_ASSIGN_OR_RETURN(
       const auto before,
       ColumnMapping::Make(stored, old_columns, old_columns, file.path, matching_));

@@ -95,9 +95,10 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
     endforeach()
   endfunction()
   skep_parser_fuzzers(sql ENTRIES Sql Ddl SOURCES client/ddl/*.cc client/sql/syntax/*.cc client/sql/translate/*.cc)
-  skep_parser_fuzzers(row_files ENTRIES Csv Json Avro HiveExport
+  skep_parser_fuzzers(row_files ENTRIES Csv Json Avro SequenceFile RcFile HiveExport
     SOURCES client/catalog/hive_export.cc client/ingest/csv/csv_*.cc client/ingest/json_source.cc client/ingest/reading/*.cc
-            client/ingest/spellings.cc client/ingest/text_input.cc client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc)
+            client/ingest/spellings.cc client/ingest/text_input.cc client/ingest/value_parser.cc storage/format/avro/*.cc storage/format/text/*.cc
+            storage/format/hadoop/*.cc)
   skep_parser_fuzzers(message ENTRIES Message
     SOURCES client/kafka/decode/connect_*.cc client/kafka/decode/change_event.cc client/kafka/decode/document_rows.cc
             client/kafka/decode/exact_values.cc client/kafka/decode/message_decoder.cc client/kafka/decode/payload_decoder.cc

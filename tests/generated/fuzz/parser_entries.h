@@ -20,6 +20,8 @@ int FuzzCsv(const uint8_t* data, size_t size);
 int FuzzJson(const uint8_t* data, size_t size);
 // A container file, which is refused or gives valid arrays.
 int FuzzAvro(const uint8_t* data, size_t size);
+int FuzzSequenceFile(const uint8_t* data, size_t size);
+int FuzzRcFile(const uint8_t* data, size_t size);  // with both SerDes
 
 // The `_metadata` of Hive's EXPORT.
 int FuzzHiveExport(const uint8_t* data, size_t size);

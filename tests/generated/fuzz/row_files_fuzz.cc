@@ -1,4 +1,4 @@
-// Entries for files of rows: CSV, JSON lines, Avro and Hive's exports.
+// Entries for files of rows: CSV, JSON lines, Avro, SequenceFile, RCFile and Hive's exports.
 
 #include <fstream>
 #include <memory>
@@ -60,14 +60,36 @@ void CheckFileError(const absl::Status& status) {
              ErrorReason::kValueOutOfRange});
 }
 
-absl::Status ReadTableFile(const std::string& path, FileFormat kind, const Properties& properties) {
+absl::Status ReadTableFile(const std::string& path,
+                           FileFormat kind,
+                           const Properties& properties,
+                           const std::vector<Column>& columns = TypedColumns()) {
   fs::PosixFileSystem fs;
   SKEP_ASSIGN_OR_RETURN(const auto data_format, format::MakeDataFormat(fs, kind, properties));
-  SKEP_ASSIGN_OR_RETURN(const auto reader, data_format->OpenReader(path, TypedColumns()));
+  SKEP_ASSIGN_OR_RETURN(const auto reader, data_format->OpenReader(path, columns));
   std::vector<std::string> names;
   for (const Column& column : reader->columns()) names.push_back(column.name);
   SKEP_RETURN_IF_ERROR(reader->Start(names));
-  return CheckBatches([&] { return reader->Next(); });
+  // A few bytes of an RCFile can hold billions of nulls.
+  int batches = 0;
+  return CheckBatches([&] { return ++batches <= 8 ? reader->Next() : format::BatchPtr(); });
+}
+
+void FuzzHadoopFile(const std::string& path, const char* input_format, const char* serde) {
+  static const std::vector<Column> columns =
+      ddl::ParseCreateTable(
+          "CREATE TABLE t (i INT, b BOOLEAN, ti TINYINT, si SMALLINT, bi BIGINT, f FLOAT, d "
+          "DOUBLE, "
+          "m DECIMAL(10,2), w DECIMAL(38,10), s STRING, v VARCHAR(10), c CHAR(5), x BINARY, dt "
+          "DATE, "
+          "ts TIMESTAMP, a ARRAY<INT>, k MAP<STRING,INT>, r STRUCT<a:INT,b:STRING>, "
+          "n ARRAY<STRUCT<k:STRING,v:INT>>, u UNIONTYPE<TIMESTAMP,MAP<DECIMAL(3,1),ARRAY<DATE>>>)")
+          ->columns;
+  const Properties properties = {{"file.inputformat", input_format},
+                                 {"serialization.lib", serde},
+                                 {"skep.rcfile.timezone", "Europe/Paris"},
+                                 {"skep.rcfile.proleptic.gregorian", "false"}};
+  CheckFileError(ReadTableFile(path, FileFormat::kOther, properties, columns));
 }
 
 enum OptionBit : uint8_t {
@@ -142,6 +164,18 @@ int FuzzJson(const uint8_t* data, size_t size) {
 
 int FuzzAvro(const uint8_t* data, size_t size) {
   CheckFileError(ReadTableFile(SaveInput(AsText(data, size)), FileFormat::kAvro, {}));
+  return 0;
+}
+
+int FuzzSequenceFile(const uint8_t* data, size_t size) {
+  FuzzHadoopFile(SaveInput(AsText(data, size)), "SEQUENCEFILE", "");
+  return 0;
+}
+
+int FuzzRcFile(const uint8_t* data, size_t size) {
+  const std::string path = SaveInput(AsText(data, size));
+  FuzzHadoopFile(path, "RCFILE", "org.apache.hadoop.hive.serde2.columnar.ColumnarSerDe");
+  FuzzHadoopFile(path, "RCFILE", "org.apache.hadoop.hive.serde2.columnar.LazyBinaryColumnarSerDe");
   return 0;
 }
 

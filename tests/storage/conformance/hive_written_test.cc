@@ -42,11 +42,6 @@ const std::vector<Refusal>& Refusals() {
   return refusals;
 }
 
-// RCFile and SequenceFile tables are refused as soon as a file has to be decoded.
-bool IsOpaque(const std::string& name) {
-  return name.starts_with("4.1.0/f-insert-only-rc") || name.starts_with("4.1.0/f-insert-only-seq");
-}
-
 const Refusal* RefusalOf(const std::string& name) {
   for (const Refusal& refusal : Refusals()) {
     if (name.starts_with(refusal.prefix)) return &refusal;
@@ -129,11 +124,6 @@ TEST_F(HiveWritten, EveryDirectoryIsReadAsHiveReadsItOrRefusedByASentence) {
       EXPECT_THAT(reading.status, HasMessage(HasSubstr(refusal->sentence)));
       RecordResult(
           name, options.write_ids, "-", "refused: " + MessageOf(reading.status).substr(0, 160));
-      continue;
-    }
-    if (IsOpaque(name) && !Expected(name).empty()) {
-      EXPECT_THAT(reading.status, HasMessage(HasSubstr("cannot decode")));
-      RecordResult(name, options.write_ids, "-", "refused: the format cannot be decoded");
       continue;
     }
     EXPECT_THAT(reading.status, IsOk());

@@ -140,10 +140,8 @@ class Kinds(DaemonTest):
                 if re.search("-rc|-seq", case.parent.name):
                     self.assertEqual(sorted((directory / path).read_bytes() for path in self.data_files(directory)),
                                      contents)
-                    self.fails("cannot decode", "read", table)
-                else:
-                    self.assert_rows(table, [json.loads(line)["row"] for line in
-                                             (case / "expected.jsonl").read_text().splitlines()])
+                self.assert_rows(table, [json.loads(line)["row"] for line in
+                                         (case / "expected.jsonl").read_text().splitlines()])
                 self.assertEqual(len(list(directory.glob("[bd]*"))), 1)
 
     def test_moved_columns_need_a_choice(self):

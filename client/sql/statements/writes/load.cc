@@ -17,6 +17,7 @@
 #include "storage/format/arrow_files.h"
 #include "storage/fs/glob.h"
 #include "storage/fs/location.h"
+#include "storage/model/hive/hadoop_formats.h"
 #include "storage/model/hive/hive_storage.h"
 #include "storage/model/hive/storage_properties.h"
 #include "storage/model/values/partition_value.h"
@@ -93,9 +94,16 @@ std::optional<PartitionStorage> TakeInputFormat(Parser& parser) {
   parser.Expect("SERDE");
   const std::string serde = parser.TakeString("the SerDe's class");
   const FileFormat format = FormatOfClasses(input, serde);
-  if (format == FileFormat::kOther && !IsOtherText(input, serde))
-    parser.Fail(offset, "Skep reads ORC, Parquet, Avro and text", ErrorReason::kNotSupported);
-  return PartitionStorage{"", format, {{std::string(kSerdeProperty), serde}}};
+  if (format == FileFormat::kOther && !IsOtherText(input, serde) &&
+      HadoopFormatOf(input, serde) == HadoopFormat::kNone)
+    parser.Fail(
+        offset,
+        "Skep reads ORC, Parquet, Avro, text, SequenceFile and RCFile, with Hive's own SerDes",
+        ErrorReason::kNotSupported);
+  return PartitionStorage{
+      "",
+      format,
+      {{std::string(kSerdeProperty), serde}, {std::string(kInputFormatProperty), input}}};
 }
 
 // The file's format if that is certain and not the table's. Text is known by Hive's own delimiter,

@@ -57,6 +57,11 @@ public final class HiveSessions {
   private static List<List<Object>> run(String statement) throws Exception {
     HiveConf conf = session().getConf();
     List<List<Object>> rows = new ArrayList<>();
+    if (statement.matches("SET [\\w.]+=.*")) { // the Driver leaves this to its callers
+      String[] setting = statement.substring("SET ".length()).split("=", 2);
+      conf.set(setting[0], setting[1]);
+      return rows;
+    }
     var driver = new Driver(new QueryState.Builder().withHiveConf(conf).withGenerateNewQueryId(true).build());
     try {
       driver.run(statement);
