@@ -13,6 +13,7 @@
 #include "storage/base/text.h"
 #include "storage/fs/posix/posix_file_system.h"
 #include "storage/model/errors.h"
+#include "storage/model/properties/upgrade_mark.h"
 #include "storage/table/scan.h"
 #include "tests/storage/compact/acid_files.h"
 #include "tests/storage/format/fixtures.h"
@@ -364,10 +365,10 @@ TEST_F(RegisterFixtureTest, AsksForTheDdlWhereKindOrColumnsAreInDoubt) {
       << "the replaced deltas show that the table is full ACID";
 }
 
-TEST_F(RegisterFixtureTest, RefusesTheLegacyTable) {
+TEST_F(RegisterFixtureTest, MarksTheLegacyTable) {
   SKEP_REQUIRE_FIXTURES();
-  const auto found = Scan(Request(Fixture("acid/legacy-v1-table")));
-  EXPECT_THAT(found, HasReason(ErrorReason::kLegacyLayout));
+  SKEP_ASSERT_OK_AND_ASSIGN(const auto found, Scan(Request(Fixture("acid/legacy-v1-table"))));
+  EXPECT_TRUE(RequiresUpgrade(found.command.properties));
 }
 
 // Hive's own list of write ids is given, and for each `_vN` the word that it was committed, as it

@@ -105,7 +105,7 @@ TEST_F(WorkerTest, FailsOnANameThatItDoesNotUnderstand) {
 
 TEST_F(WorkerTest, RefusesHive2sLayoutAndChangesNothing) {
   SKEP_REQUIRE_FIXTURES();
-  state::RegisterTable command;  // as if an older release had taken it over
+  state::RegisterTable command;  // without the mark that a scan would give it
   command.name = NameOf("legacy");
   command.location = world_.Warehouse() + "/sales.db/legacy";
   command.schema.columns = compact::OrderColumns();
@@ -122,7 +122,7 @@ TEST_F(WorkerTest, RefusesHive2sLayoutAndChangesNothing) {
   const CompactionId id = world_.Enqueue("legacy", partition, CompactionType::kMajor);
   world_.WorkOnce();
   EXPECT_EQ(world_.Compaction(id).state, CompactionState::kRefused);
-  EXPECT_THAT(world_.Compaction(id).error, HasSubstr("holds update events (operation 1)"));
+  EXPECT_THAT(world_.Compaction(id).error, HasSubstr("in the layout before Hive 3"));
   EXPECT_EQ(world_.Names("legacy", partition), before);
 }
 

@@ -153,21 +153,15 @@ TEST_F(AcidCases, ReadOnlyOneOfTwoDirectoriesWithOneEvent) {
   EXPECT_EQ(verdicts["delete_delta_0000007_0000007_0000"], acid::Verdict::kChosen);
 }
 
-TEST_F(AcidCases, TheLayoutBeforeHive3IsRefused) {
+TEST_F(AcidCases, TheLayoutBeforeHive3IsRead) {
   for (const std::string directory :
        {"legacy-v1-table", "legacy-v1-table/continent=Asia/country=India"}) {
-    EXPECT_EQ(Read(directory, "7:::").lines.size(), 2) << "only the base has an update by then";
+    EXPECT_EQ(Read(directory, "8:::").lines.size(), 3) << "the delete comes later";
     for (const std::string fields : {"", "10:::"}) {
       SCOPED_TRACE(directory + " under " + fields);
-      const Reading reading = Read(directory, fields);
-      EXPECT_THAT(reading.status, HasReason(ErrorReason::kLegacyLayout));
-      EXPECT_THAT(reading.status, HasMessage(HasSubstr("delta_0000009_0000009/bucket_00000")));
-      EXPECT_THAT(reading.status, HasMessage(HasSubstr("before Hive 3")));
-      EXPECT_TRUE(reading.lines.empty());
-      RecordResult("acid/" + directory,
-                   fields.empty() ? "(no list)" : fields,
-                   "-",
-                   "refused: LEGACY_LAYOUT");
+      EXPECT_THAT(Read(directory, fields).lines,
+                  ::testing::ElementsAre(HasSubstr("UPDATED: Streaming to welcome"),
+                                         HasSubstr(R"({"id":3,"msg":"updated"})")));
     }
   }
 }

@@ -233,7 +233,6 @@ TEST(CollectSources, FindsTheLayoutBeforeHive3) {
       {"update in a base", "base_0000006/bucket_00000", update, false},
       {"delete in a base", "base_0000006/bucket_00000", removal, true},
       {"update in a delta", "delta_0000002_0000002/bucket_00000", update, true},
-      {"update in a delete delta", "delete_delta_0000002_0000002/bucket_00000", update, true},
       {"delete in a delta", "delta_0000002_0000002/bucket_00000", removal, true},
       {"delete in a delete delta", "delete_delta_0000002_0000002/bucket_00000", removal, false},
       {"insert in a delta", "delta_0000002_0000002/bucket_00000", Insert(2, 0, 1), false},
@@ -242,13 +241,10 @@ TEST(CollectSources, FindsTheLayoutBeforeHive3) {
     SCOPED_TRACE(c.name);
     TestTable table;
     table.AcidFile(c.path, {c.event});
-    const auto sources = Collect(table);
-    if (c.legacy) {
-      EXPECT_THAT(sources, HasReason(ErrorReason::kLegacyLayout));
-      EXPECT_THAT(sources, HasMessage(HasSubstr(c.path)));
-    } else {
-      EXPECT_THAT(sources, IsOk());
-    }
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto sources, Collect(table));
+    const table::BucketSources& bucket = sources.at(0);
+    EXPECT_EQ((bucket.inserts.empty() ? bucket.deletes : bucket.inserts).at(0).first_layout,
+              c.legacy);
   }
 }
 

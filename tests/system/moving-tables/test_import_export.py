@@ -155,14 +155,12 @@ class Warehouse(DaemonTest):
         self.writable_copy(self.fixture("acid/three-inserts"), warehouse / "inserts")
         done = self.try_ctl("upgrade-check", warehouse)
         self.assertEqual(done.returncode, 8, done.stderr)
-        self.assertEqual([line for line in done.stdout.splitlines() if not line.startswith("--")],
-                         ["ALTER TABLE `geo`.`people` PARTITION (`continent`='Asia', `country`='India') COMPACT 'major';"])
+        self.assertEqual([line for line in done.stdout.splitlines() if not line.startswith("#")], ["skepctl compact geo.people --upgrade"])
         self.assertEqual(self.ctl("upgrade-check", warehouse, "--only", "default.*"), "")
         for delta in old.glob("*/*/delta*"):
             shutil.copytree(delta, self.home / "bases" / f"t{delta.name[-2:]}" / "base_0000020")
         done = self.try_ctl("upgrade-check", self.home / "bases")
-        self.assertEqual((done.returncode, done.stdout), (8, ""), done.stderr)
-        self.assertIn("delete events", done.stderr)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[1:]), (8, ["skepctl compact default.t10 --upgrade"]), done.stderr)
         partition = old / "continent=Asia/country=India"
         next(partition.glob("delta*/bucket_00000")).write_text("ORC, cut short")
         self.fails("not checked", "upgrade-check", warehouse)

@@ -80,6 +80,22 @@ class Hdp(OldCdp):
     get_default_constraints = get_check_constraints = get_primary_keys
 
 
+class Hive2(Hdp):
+    version = "3.0"
+    missing_methods = (*Hdp.missing_methods, "get_valid_write_ids", "get_catalogs", "get_all_resource_plans", "get_unique_constraints",
+                       "get_not_null_constraints", "get_default_constraints", "get_check_constraints")
+
+    def get_open_txns(self):
+        return hive.GetOpenTxnsResponse(len(self.txns) - 1, [])  # like Hive 2's answer, it lacks a required field
+
+    def get_open_txns_info(self):
+        return hive.GetOpenTxnsInfoResponse(len(self.txns) - 1, [
+            hive.TxnInfo(txn, getattr(hive.TxnState, state.upper()), "ann", "host") for txn, state in enumerate(self.txns) if state != "committed"])
+
+    def show_locks(self, _request):
+        return super().show_locks(hive.ShowLocksRequest(next(iter(self.databases))))
+
+
 class VendorServer(Proxy):
     def finish_request(self, request, _client_address):
         protocol, processor = protocol_of(request), Setup.Processor(self)
@@ -116,6 +132,17 @@ class Vendors(MetastoreTest):
                 self.assertEqual(outcomes, {f"{self.db}.t": "imported", f"{self.db}.busy": "failed"})
                 self.assertIn("compaction 1 is initiated", done.stdout)
                 self.assert_rows(f"{self.db}.t", ROWS_WITHOUT_SECOND)
+
+    def test_hive_2s_transactions_are_the_write_ids(self):
+        self.use(Hive2)
+        self.filled(second="abort")
+        self.write("busy", self.define("busy"), end="open")
+        done = self.try_ctl("import", "--metastore", self.proxy.uri, "--json")
+        outcomes = {table["table"]: table["outcome"] for table in json.loads(done.stdout)["tables"]}
+        self.assertEqual(outcomes, {f"{self.db}.t": "imported", f"{self.db}.busy": "failed"})
+        self.assertIn("has open ones (5)", done.stdout)
+        self.assert_rows(f"{self.db}.t", ROWS_WITHOUT_SECOND)
+        self.fails("cannot be followed", "replicate", f"{self.db}.*", "--metastore", self.proxy.uri)
 
     def test_following(self):
         for vendor in (Hdp, OldCdp, Cdp):
