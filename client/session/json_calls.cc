@@ -77,6 +77,7 @@ absl::StatusOr<Prepared> Prepare(std::string_view name, std::string_view request
 
 absl::StatusOr<std::string> Session::Call(const std::string& method, const std::string& request) {
   SKEP_ASSIGN_OR_RETURN(Prepared call, Prepare(method, request));
+  impl_->AwaitBackgroundCommits();
   SKEP_RETURN_IF_ERROR(
       impl_->caller().Call(call.path, call.request, call.response, impl_->CallDeadline()));
   return MessageToJson(*call.response);

@@ -175,6 +175,13 @@ absl::Status RemoteTransaction::Commit() {
   return IsAmbiguous(committed) ? SettleCommit(std::move(committed)) : committed;
 }
 
+bool RemoteTransaction::CommitInBackground() {
+  if (!is_read_only() || !CheckLease().ok()) return false;
+  End(Phase::kCommitted, absl::OkStatus());
+  session_->CommitInBackground(id());
+  return true;
+}
+
 void RemoteTransaction::SendCommits(std::span<const std::shared_ptr<RemoteTransaction>> batch) {
   if (batch.size() < 2) return;
   SessionImpl& session = *batch.front()->session_;
@@ -389,6 +396,7 @@ void RemoteTransaction::NoteLocks(const std::vector<LockTarget>& targets, bool i
   for (const LockTarget& target : targets) {
     const TableName table{target.database, target.table};
     covered_tables_.insert(table);
+    if (target.partition.empty()) table_locks_[table] = std::max(table_locks_[table], target.mode);
     if (!is_current || target.mode < LockMode::kExclWrite) continue;
     locked_before_use_.insert({table, target.partition});
     if (target.appends_pass) passable_tables_.insert(table);
@@ -468,6 +476,7 @@ absl::Status RemoteTransaction::RefreshSnapshot() {
   snapshot_ = *fresh;
   tables_.clear();
   lists_.clear();
+  early_files_.clear();
   txns_.reset();
   return absl::OkStatus();
 }

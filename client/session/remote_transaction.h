@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -80,6 +81,7 @@ class RemoteTransaction final : public TransactionCore {
   absl::Status CheckLease() const override;
   absl::Status CheckMayWrite(bool ask) override;
   bool is_read_only() const override { return mode_ == TransactionMode::kReadOnly; }
+  bool CommitInBackground() override;
   absl::StatusOr<TableInfo> GetTable(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListPartitions(const TableName& name) override;
   absl::StatusOr<std::vector<std::string>> ListCommittedPartitions(const TableName& name) override;
@@ -128,6 +130,7 @@ class RemoteTransaction final : public TransactionCore {
 
   // Asks for the lists of these, and keeps them.
   absl::Status FetchLists(const std::set<TableName>& names);
+  absl::Status FetchListsAndSnapshot(const std::set<TableName>& tables);
   absl::StatusOr<std::vector<std::string>> ListPartitionsAsOf(const TableName& name, TxnId txn);
   // A new read-only transaction if the table has had commits since the snapshot, and otherwise
   // null.
@@ -195,7 +198,12 @@ class RemoteTransaction final : public TransactionCore {
   absl::StatusOr<CommitSeq> SnapshotInPlaceOf(CommitSeq known);
   absl::StatusOr<LockGrant> LockForWrite(const TableInfo& table, WriteOp op);
   absl::Status LockDeclared(const v1::AddPartitionsRequest& declared);
-  absl::StatusOr<WriteId> AllocateWriteId(const TableName& name);
+  // Whether LockForWrite will only tell the server the kind of the table's first write, under a lock
+  // that is already held.
+  bool OnlyDeclaresFirstWrite(const TableName& name, WriteOp op) const;
+  // `await` gives the reply if the request is already under way.
+  using Allocation = std::function<absl::StatusOr<v1::AllocateWriteIdsResponse>()>;
+  absl::StatusOr<WriteId> AllocateWriteId(const TableName& name, const Allocation& await = nullptr);
 
   const std::shared_ptr<SessionImpl>
       session_;                         // shared with the session and its other transactions
@@ -223,6 +231,8 @@ class RemoteTransaction final : public TransactionCore {
   std::map<TableName, WriteIdSnapshot> lists_ ABSL_GUARDED_BY(mutex_);
   std::optional<TxnSnapshot> txns_ ABSL_GUARDED_BY(mutex_);
   std::map<TableName, WriteId> write_ids_ ABSL_GUARDED_BY(mutex_);
+  std::map<TableId, v1::GetFilesResponse> early_files_ ABSL_GUARDED_BY(mutex_);  // PrepareToRead's
+  std::map<TableName, LockMode> table_locks_ ABSL_GUARDED_BY(mutex_);  // the strongest of each
   std::set<TableName> named_ ABSL_GUARDED_BY(mutex_);  // tables whose list was asked for
   std::set<std::pair<TableName, WriteOp>> write_locks_ ABSL_GUARDED_BY(mutex_);
   std::map<TableName, PartitionLocks> partition_locks_ ABSL_GUARDED_BY(mutex_);

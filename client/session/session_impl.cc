@@ -41,6 +41,7 @@ SessionImpl::SessionImpl(SessionOptions options, SessionPorts ports)
       owned_(std::move(ports.owned)) {}
 
 SessionImpl::~SessionImpl() {
+  AwaitBackgroundCommits();
   heartbeater_.Stop();
   if (stream_ != nullptr) stream_->Stop();
 }
@@ -49,6 +50,29 @@ void SessionImpl::Sleep(std::chrono::milliseconds time) {
   auto awake = std::make_shared<absl::Notification>();
   caller_.executor().PostAt(clock().MonoNow() + time, [awake] { awake->Notify(); });
   caller_.blocker().Wait(*awake);
+}
+
+void SessionImpl::CommitInBackground(TxnId txn) {
+  const auto done = std::make_shared<absl::Notification>();
+  {
+    const absl::MutexLock lock(&mutex_);
+    std::erase_if(commits_, [](const auto& one) { return one->HasBeenNotified(); });
+    commits_.push_back(done);
+  }
+  auto request = std::make_shared<v1::CommitTransactionRequest>();
+  request->set_txn_id(txn.value());
+  caller_.Start(Rpc<v1::CommitTransactionRequest>::kMethod,
+                std::move(request),
+                std::make_shared<v1::CommitTransactionResponse>(),
+                CallDeadline(),
+                [done](const absl::Status&) { done->Notify(); });
+}
+
+void SessionImpl::AwaitBackgroundCommits() {
+  absl::ReleasableMutexLock lock(&mutex_);
+  const auto commits = commits_;
+  lock.Release();
+  for (const auto& done : commits) caller_.blocker().Wait(*done);
 }
 
 absl::Status SessionImpl::ListPages(const std::string& method,
@@ -62,6 +86,7 @@ absl::Status SessionImpl::ListPages(const std::string& method,
   if (size == nullptr || token == nullptr || next == nullptr) {
     return MakeError(ErrorReason::kInvalidRequest, method + " has no pages", {{"field", "method"}});
   }
+  AwaitBackgroundCommits();
   const google::protobuf::Reflection& reflection = *all.GetReflection();
   for (int64_t left = limit == 0 ? INT64_MAX : limit; left > 0;) {
     request->GetReflection()->SetInt32(

@@ -1,11 +1,14 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
+#include <absl/synchronization/mutex.h>
 
 #include "client/session/heartbeater.h"
 #include "client/session/list_cache.h"
@@ -54,6 +57,22 @@ class SessionImpl {
   absl::StatusOr<typename Rpc<Request>::Response> Call(Request request) {
     return caller_.Call(std::move(request), CallDeadline());
   }
+  // As Caller::Begin, but the request leaves in one message with the next call, so the server puts
+  // both into one write batch. Make that call at once, or ask for the reply.
+  template <class Request>
+  std::function<absl::StatusOr<ResponseTo<Request>>()> BeginWithNext(Request request) {
+    std::function<absl::StatusOr<ResponseTo<Request>>()> await;
+    const auto start = [&] { await = caller_.Begin(std::move(request), CallDeadline()); };
+    stream_ != nullptr ? stream_->HoldBack(start) : start();
+    return [this, await] {
+      if (stream_ != nullptr) stream_->Flush();
+      return await();
+    };
+  }
+  // Sends the commit of a transaction that has changed nothing, and ignores the reply.
+  void CommitInBackground(TxnId txn);
+  // Waits until those commits have ended, so that no listing shows their transactions.
+  void AwaitBackgroundCommits();
   // Waits as for a lock if the cleaner is about to free the location that the request names.
   template <class Request>
   absl::StatusOr<ResponseTo<Request>> CallAfterPurge(const Request& request) {
@@ -90,6 +109,8 @@ class SessionImpl {
   Caller caller_;
   Heartbeater heartbeater_;
   ListCache lists_;
+  absl::Mutex mutex_;
+  std::vector<std::shared_ptr<absl::Notification>> commits_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<void> owned_;  // last: goes first
 };
 

@@ -80,6 +80,10 @@ class TransactionCore {
   // committed. With `ask`, a lease that has run out is renewed if the server still can.
   virtual absl::Status CheckMayWrite(bool ask) = 0;
 
+  // Commits a read-only transaction whose reads are over, without waiting for the server: while the
+  // lease lasts, no reply could put them in doubt. Returns false, and does nothing, otherwise.
+  virtual bool CommitInBackground() { return false; }
+
   // The table as of the snapshot. Errors: NO_SUCH_TABLE.
   virtual absl::StatusOr<TableInfo> GetTable(const TableName& name) = 0;
   // Names in canonical form, in byte order, as of the snapshot and with the transaction's own.
@@ -99,7 +103,7 @@ class TransactionCore {
   // The transactions that the snapshot sees, for judging `_vN`; `own` is this transaction.
   virtual absl::StatusOr<TxnSnapshot> GetTxnSnapshot() = 0;
   // Gets the lists of these transactional tables, and the snapshot, in one round trip. Errors: as
-  // of those two.
+  // of those two. The record of a table without partitions comes along, for the next GetFiles.
   virtual absl::Status PrepareToRead(const std::vector<TableName>& /*names*/) {
     return absl::OkStatus();
   }

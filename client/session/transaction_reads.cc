@@ -29,6 +29,13 @@ bool HasCommitsBeyond(const ValidIds& later, const ValidIds& earlier) {
   return std::ranges::any_of(earlier.open, [&](int64_t id) { return later.IsValid(id); });
 }
 
+v1::GetFilesRequest FilesRequest(TableId table, const std::vector<std::string>& partitions) {
+  v1::GetFilesRequest request;
+  request.set_table_id(table.value());
+  for (const std::string& partition : partitions) request.add_partitions(partition);
+  return request;
+}
+
 }  // namespace
 
 absl::StatusOr<TableInfo> RemoteTransaction::GetTable(const TableName& name) {
@@ -146,6 +153,25 @@ absl::Status RemoteTransaction::PrepareToRead(const std::vector<TableName>& name
   // Further ones are asked for when they are read.
   const std::set<TableName> tables(
       names.begin(), names.begin() + std::min(std::ssize(names), wire::kMaxTablesPerCall));
+  // A record need not be newer than the pin. If the cleaner comes between them, the list is refused.
+  std::map<TableId, std::function<absl::StatusOr<v1::GetFilesResponse>()>> records;
+  for (const TableName& name : tables) {
+    SKEP_ASSIGN_OR_RETURN(const TableInfo table, GetTable(name));
+    if (table.partitioned() || records.size() == kTablesNamedAtOnce) continue;
+    records[table.id] =
+        session_->caller().Begin(FilesRequest(table.id, {""}), session_->CallDeadline());
+  }
+  SKEP_RETURN_IF_ERROR(FetchListsAndSnapshot(tables));
+  std::map<TableId, v1::GetFilesResponse> files;
+  for (const auto& [table, await] : records) {
+    if (auto answer = await(); answer.ok()) files[table] = *std::move(answer);
+  }
+  absl::MutexLock lock(&mutex_);
+  early_files_ = std::move(files);
+  return absl::OkStatus();
+}
+
+absl::Status RemoteTransaction::FetchListsAndSnapshot(const std::set<TableName>& tables) {
   const auto has_snapshot = [this] {
     absl::MutexLock lock(&mutex_);
     return txns_.has_value();
@@ -154,7 +180,7 @@ absl::Status RemoteTransaction::PrepareToRead(const std::vector<TableName>& name
   v1::GetSnapshotRequest request;
   request.set_txn_id(id().value());
   const ListCache::Named known = session_->lists().Name(request);
-  const auto await = session_->caller().Begin(std::move(request), session_->CallDeadline());
+  const auto await = session_->BeginWithNext(std::move(request));
   const absl::Status fetched = FetchLists(tables);
   const absl::StatusOr<v1::GetSnapshotResponse> answer = await();
   SKEP_RETURN_IF_ERROR(fetched);
@@ -167,7 +193,8 @@ absl::Status RemoteTransaction::PrepareToRead(const std::vector<TableName>& name
 
 absl::StatusOr<TxnSnapshot> RemoteTransaction::GetTxnSnapshot() {
   while (true) {
-    SKEP_RETURN_IF_ERROR(PrepareToRead({}));
+    SKEP_RETURN_IF_ERROR(CheckOpen());
+    SKEP_RETURN_IF_ERROR(FetchListsAndSnapshot({}));
     absl::MutexLock lock(&mutex_);
     if (txns_.has_value()) return *txns_;  // unless another thread has refreshed the snapshot
   }
@@ -175,10 +202,11 @@ absl::StatusOr<TxnSnapshot> RemoteTransaction::GetTxnSnapshot() {
 
 absl::StatusOr<std::vector<FileRecord>> RemoteTransaction::GetFiles(
     TableId table, const std::vector<std::string>& partitions) {
-  v1::GetFilesRequest request;
-  request.set_table_id(table.value());
-  for (const std::string& partition : partitions) request.add_partitions(partition);
-  SKEP_ASSIGN_OR_RETURN(const v1::GetFilesResponse answer, Call(std::move(request)));
+  absl::ReleasableMutexLock lock(&mutex_);
+  auto early = early_files_.extract(table);
+  lock.Release();
+  SKEP_ASSIGN_OR_RETURN(const v1::GetFilesResponse answer,
+                        early ? std::move(early.mapped()) : Call(FilesRequest(table, partitions)));
   std::vector<FileRecord> records;
   for (const v1::FileRecord& record : answer.records()) {
     SKEP_ASSIGN_OR_RETURN(records.emplace_back(), wire::FromProto(record));

@@ -39,6 +39,14 @@ absl::Status CheckWritable(const TableInfo& table, WriteOp op, TransactionMode m
   return absl::OkStatus();
 }
 
+v1::AllocateWriteIdsRequest WriteIdRequest(const TableName& table, TxnId txn) {
+  v1::AllocateWriteIdsRequest request;
+  request.set_declares_partitions(true);
+  wire::ToProto(table, request.mutable_table());
+  request.add_txn_ids(txn.value());
+  return request;
+}
+
 }  // namespace
 
 absl::StatusOr<WriteStatement> RemoteTransaction::BeginWrite(const TableName& name, WriteOp op) {
@@ -51,12 +59,16 @@ absl::StatusOr<WriteStatement> RemoteTransaction::BeginWrite(const TableName& na
     SKEP_ASSIGN_OR_RETURN(const bool keeps_appends, MustKeepAppends(statement.table));
     if (keeps_appends) statement.op = WriteOp::kInsert;
   }
+  // Otherwise the write id comes after the lock, because it keeps the snapshot from moving.
+  Allocation allocation;
+  if (OnlyDeclaresFirstWrite(name, op))
+    allocation = session_->BeginWithNext(WriteIdRequest(name, id()));
   SKEP_RETURN_IF_ERROR(LockForWrite(statement.table, statement.op).status());
   if (snapshot() != before) {
     SKEP_ASSIGN_OR_RETURN(statement.table, GetTable(name));
     SKEP_RETURN_IF_ERROR(CheckWritable(statement.table, op, mode_));
   }
-  SKEP_ASSIGN_OR_RETURN(statement.write_id, AllocateWriteId(name));
+  SKEP_ASSIGN_OR_RETURN(statement.write_id, AllocateWriteId(name, allocation));
   absl::MutexLock lock(&mutex_);
   SKEP_RETURN_IF_ERROR(CheckOpenLocked());
   SKEP_ASSIGN_OR_RETURN(statement.statement_id, write_set_.Begin(name));
@@ -81,6 +93,14 @@ absl::StatusOr<bool> RemoteTransaction::MustKeepAppends(const TableInfo& table) 
   SKEP_ASSIGN_OR_RETURN(const auto now, BeginIfChanged(table.name));
   if (now != nullptr) now->Commit().IgnoreError();  // it has only read
   return now != nullptr;
+}
+
+bool RemoteTransaction::OnlyDeclaresFirstWrite(const TableName& name, WriteOp op) const {
+  absl::MutexLock lock(&mutex_);
+  const auto held = table_locks_.find(name);
+  const LockMode needed = op == WriteOp::kInsert ? LockMode::kSharedWrite : LockMode::kExclWrite;
+  return op != WriteOp::kOverwrite && held != table_locks_.end() && held->second >= needed &&
+         !write_ids_.contains(name);
 }
 
 // One lock per table and kind of write: the server needs the kind for the write set also where an
@@ -138,20 +158,18 @@ absl::Status RemoteTransaction::LockDeclared(const v1::AddPartitionsRequest& dec
   return Lock(targets, {.wait = session_->lock_wait()}).status();
 }
 
-absl::StatusOr<WriteId> RemoteTransaction::AllocateWriteId(const TableName& name) {
+absl::StatusOr<WriteId> RemoteTransaction::AllocateWriteId(const TableName& name,
+                                                           const Allocation& await) {
   {
     absl::MutexLock lock(&mutex_);
     if (auto known = write_ids_.find(name); known != write_ids_.end()) return known->second;
   }
-  v1::AllocateWriteIdsRequest request;
-  request.set_declares_partitions(true);
-  wire::ToProto(name, request.mutable_table());
-  request.add_txn_ids(id().value());
-  SKEP_ASSIGN_OR_RETURN(v1::AllocateWriteIdsResponse answer, Call(std::move(request)));
-  if (answer.allocations_size() != 1 || answer.allocations(0).txn_id() != id().value()) {
+  const auto answer = await ? await() : Call(WriteIdRequest(name, id()));
+  if (!answer.ok()) return Learn(answer.status());
+  if (answer->allocations_size() != 1 || answer->allocations(0).txn_id() != id().value()) {
     return MakeError(ErrorReason::kInternal, "the server sent no write id of " + name.ToString());
   }
-  const WriteId write_id(answer.allocations(0).write_id());
+  const WriteId write_id(answer->allocations(0).write_id());
   absl::MutexLock lock(&mutex_);
   write_ids_[name] = write_id;
   return write_id;

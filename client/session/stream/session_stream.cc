@@ -133,6 +133,18 @@ void SessionStream::Call(const std::string& method,
   if (unary) CallUnary(*operation, std::move(operation->done));
 }
 
+void SessionStream::HoldBack(absl::FunctionRef<void()> start) {
+  ++holders_;
+  start();
+  --holders_;
+}
+
+void SessionStream::Flush() {
+  absl::MutexLock lock(&mutex_);
+  Pump();
+  Arm();
+}
+
 void SessionStream::CallUnary(Operation& operation, Done done) {
   if (operation.request->GetDescriptor() == v1::BeginTransactionRequest::descriptor()) {
     return ports_.executor.Post([done = std::move(done)]() mutable {
@@ -214,7 +226,7 @@ void SessionStream::Connect() {
 }
 
 bool SessionStream::MayWrite() const {
-  if (!connection_ || writing_) return false;
+  if (!connection_ || writing_ || holders_ > 0) return false;
   if (state_ == State::kConnecting) return !hello_sent_;
   return state_ == State::kOpen && (urgent_ || messages_.size() < kMessagesUnderWay);
 }

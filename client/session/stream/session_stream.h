@@ -13,6 +13,7 @@
 
 #include <absl/base/thread_annotations.h>
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 #include <absl/synchronization/mutex.h>
 #include <google/protobuf/descriptor.h>
 
@@ -69,6 +70,10 @@ class SessionStream final : public Transport {
             std::shared_ptr<google::protobuf::Message> response,
             MonoTime deadline,
             Done done) override;
+
+  // The calls that `start` begins stay here until the next call or Flush. It must not block.
+  void HoldBack(absl::FunctionRef<void()> start);
+  void Flush();
 
   // Calls go over a stream, as far as one can tell.
   bool streaming() const;
@@ -178,6 +183,7 @@ class SessionStream final : public Transport {
   int64_t connections_ ABSL_GUARDED_BY(mutex_) = 0;  // number of the present one
   bool hello_sent_ ABSL_GUARDED_BY(mutex_) = false;
   bool writing_ ABSL_GUARDED_BY(mutex_) = false;
+  std::atomic<int> holders_ = 0;                        // the threads in HoldBack
   bool urgent_ ABSL_GUARDED_BY(mutex_) = false;         // a beat is queued
   std::set<int64_t> messages_ ABSL_GUARDED_BY(mutex_);  // under way: the first number of each
   std::vector<Connection> retired_ ABSL_GUARDED_BY(mutex_);

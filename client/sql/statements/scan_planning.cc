@@ -58,7 +58,7 @@ bool ReadsCurrentFiles(const TableScan& scan) {
 absl::Status PrepareToRead(Context& context, const std::deque<TableScan>& scans) {
   std::map<std::shared_ptr<client::TransactionCore>, std::vector<TableName>> tables;
   for (const TableScan& scan : scans) {
-    if (!ReadsCurrentFiles(scan)) continue;
+    if (!ReadsCurrentFiles(scan) || !scan.needs_rows) continue;
     SKEP_ASSIGN_OR_RETURN(const auto core, context.CoreOf(scan.table));
     tables[core].push_back(scan.table.name);
   }

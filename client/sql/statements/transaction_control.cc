@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/session/transaction_core.h"
 #include "storage/base/status_macros.h"
 #include "storage/model/errors.h"
 
@@ -88,6 +89,12 @@ absl::Status TransactionControl::EndStatement() {
   if (transaction_ != nullptr) SKEP_RETURN_IF_ERROR(std::exchange(transaction_, nullptr)->Commit());
   temporary_.tables()->Commit();
   return absl::OkStatus();
+}
+
+absl::Status TransactionControl::EndQuery() {
+  if (!in_block_ && transaction_ != nullptr && transaction_->core()->CommitInBackground())
+    transaction_.reset();
+  return EndStatement();
 }
 
 void TransactionControl::Fail() {

@@ -54,6 +54,8 @@ class TransactionControl {
   absl::Status WaitForLocks(const std::function<absl::Status(const client::LockOptions&)>& request);
   // Outside a block, commits.
   absl::Status EndStatement();
+  // The same after a query, which need not wait for its commit.
+  absl::Status EndQuery();
   // Aborts the transaction, if there is one.
   void Fail();
 

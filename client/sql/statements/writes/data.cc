@@ -240,6 +240,11 @@ absl::Status InsertGivenRows(Context& context) {
 
 absl::Status ExecuteDataStatement(Context& context) {
   const DataStatement statement = context.parser.TakeDataStatement();
+  if (std::holds_alternative<Query>(statement)) {
+    SKEP_RETURN_IF_ERROR(context.parser.Finish());
+    SKEP_RETURN_IF_ERROR(PlanAndRun(context, statement));
+    return context.transactions.EndQuery();
+  }
   std::vector<Written> written = WrittenBy(statement);
   // A statement that is its own transaction starts again if its snapshot has become outdated.
   constexpr int kMaxAttempts = 5;
