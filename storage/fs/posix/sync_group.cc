@@ -10,15 +10,20 @@
 
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include <linux/magic.h>
 
+#include "storage/base/parallel.h"
+#include "storage/base/status_macros.h"
 #include "storage/fs/posix/posix_error.h"
 #include "storage/fs/posix/posix_retry.h"
 #include "storage/model/place.h"
 
 namespace skep::fs {
 namespace {
+
+constexpr size_t kMostKept = 16;
 
 thread_local const SyncGroup::Scope* innermost_scope = nullptr;
 
@@ -55,7 +60,6 @@ SyncGroup* SyncGroup::ForDirectories(size_t directories) {
 }
 
 bool SyncGroup::Keep(int fd, const std::string& path, const struct stat& info) {
-  constexpr size_t kMostKept = 16;
   const std::lock_guard lock(mutex_);
   if (!syncs_singly_ || kept_.contains({info.st_dev, info.st_ino})) return true;
   UniqueFd copy(kept_.size() < kMostKept ? ::fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1);
@@ -81,11 +85,13 @@ dev_t SyncGroup::Join(const std::string& dir) {
 
 absl::Status SyncGroup::Sync() {
   const std::lock_guard lock(mutex_);
-  for (const auto& [id, file] : std::exchange(kept_, {})) {
-    const int fd = file.fd.get();
-    if (RetryOnEintr([&] { return ::fsync(fd); }) != 0)
-      return PosixError(errno, "sync", file.path, Access::kWrite);
-  }
+  std::vector<OpenPath> files;
+  for (auto& [id, file] : std::exchange(kept_, {})) files.push_back(std::move(file));
+  // Syncs that overlap share a commit of the journal, and a flush of the disk's cache.
+  SKEP_RETURN_IF_ERROR(ParallelFor({kMostKept}, files.size(), [&](size_t i) {
+    const bool is_synced = RetryOnEintr([&] { return ::fsync(files[i].fd.get()); }) == 0;
+    return is_synced ? absl::OkStatus() : PosixError(errno, "sync", files[i].path, Access::kWrite);
+  }));
   if (syncs_singly_) return absl::OkStatus();
   for (const auto& [device, mount] : mounts_) {
     const int fd = mount.fd.get();
