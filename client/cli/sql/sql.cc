@@ -249,12 +249,19 @@ class SqlShell {
       return result->activity ? absl::OkStatus() : printer.Print(batch);
     };
     watcher_.emplace(run_, *connection_, at_prompt_);
-    const absl::StatusOr<std::string> message = connection_->Execute(statement, {begin, print});
+    absl::StatusOr<std::string> message = connection_->Execute(statement, {begin, print});
+    if (message.ok() && result && !result->activity) {
+      absl::Status printed = run_.io().interrupted ? absl::OkStatus() : printer.End();
+      run_.io().out.flush();
+      if (run_.io().interrupted) {
+        connection_->Fail();
+        printed = absl::CancelledError("interrupted");
+      }
+      if (!printed.ok()) message = printed;
+    }
     watcher_.reset();
     SKEP_RETURN_IF_ERROR(message.status());
-    if (result)
-      SKEP_RETURN_IF_ERROR(result->activity ? ShowActivity(run_, *result->activity)
-                                            : printer.End());
+    if (result && result->activity) SKEP_RETURN_IF_ERROR(ShowActivity(run_, *result->activity));
     run_.io().out.flush();
     if (!message->empty()) run_.Say(Printable(*message));
     const std::chrono::duration<double> elapsed = run_.io().clock.MonoNow() - start;

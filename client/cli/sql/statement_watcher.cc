@@ -1,5 +1,10 @@
 #include "client/cli/sql/statement_watcher.h"
 
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
 #include <chrono>
 #include <string>
 #include <utility>
@@ -9,6 +14,7 @@
 #include "client/cli/interrupts.h"
 #include "client/cli/output/terminal.h"
 #include "storage/base/counted.h"
+#include "storage/fs/unique_fd.h"
 
 namespace skep::cli {
 namespace {
@@ -21,6 +27,17 @@ std::string ProgressText(const sql::Progress& progress) {
   if (progress.rows_read == 0) return "working";
   return fmt::format(
       "{} read ({:.0f}%)", Counted(progress.rows_read, "row"), 100 * progress.fraction);
+}
+
+// A write to a full pipe would keep `printer` from ending its transaction. The signal makes it
+// start that write again, on the new descriptor.
+void DiscardOutputIfFull(pthread_t printer) {
+  pollfd output{STDOUT_FILENO, POLLOUT, 0};
+  if (poll(&output, 1, 0) != 0) return;
+  const fs::UniqueFd nowhere(open("/dev/null", O_WRONLY | O_CLOEXEC));
+  dup2(nowhere.get(), STDOUT_FILENO);
+  signal(SIGURG, [](int) {});
+  pthread_kill(printer, SIGURG);
 }
 
 }  // namespace
@@ -54,6 +71,7 @@ void StatementWatcher::WatchStatement() {
   while (!done_.WaitForNotificationWithTimeout(kTick)) {
     if (run_.io().interrupted) {
       connection_.Interrupt();
+      if (!is_at_prompt_) DiscardOutputIfFull(printer_);
       since_interrupt += kTick;
     }
     // At a prompt, Ctrl-C ends only the statement.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <pthread.h>
+
 #include <thread>
 
 #include <absl/synchronization/mutex.h>
@@ -26,6 +28,7 @@ class StatementWatcher {
   Run& run_;
   sql::Connection& connection_;
   const bool is_at_prompt_;
+  const pthread_t printer_ = pthread_self();  // runs the statement
   absl::Mutex mutex_;
   bool may_show_ ABSL_GUARDED_BY(mutex_);
   bool showing_ ABSL_GUARDED_BY(mutex_) = false;

@@ -1,7 +1,10 @@
 """Transactions, and sessions that run at the same time."""
 
+import fcntl
 import os
 import signal
+import sys
+import termios
 import time
 
 from tests.support.harness import only_if, wait_for
@@ -124,3 +127,22 @@ class SessionTest(SqlTest):
             self.assertEqual(len(self.listed("transactions")), 1)
         self.send(holder, "ROLLBACK")
         self.assertEqual(self.totals(), [[100, 0]])
+
+    @only_if(os.environ.get("SKEP_SANITIZE") != "thread")
+    def test_a_signal_ends_the_transaction_while_nobody_reads_the_output(self):
+        def is_full(pipe):
+            waiting = int.from_bytes(fcntl.ioctl(pipe, termios.FIONREAD, bytes(4)), sys.byteorder)
+            return waiting >= fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)
+
+        # The smaller result is printed only after its query has ended.
+        for rows, sent, code in ((200_000, signal.SIGINT, 130), (200_000, signal.SIGTERM, -signal.SIGTERM), (2_000, signal.SIGINT, 130)):
+            with self.subTest(rows=rows, sent=sent):
+                session = self.start()
+                fcntl.fcntl(session.stdout, fcntl.F_SETPIPE_SZ, 1)
+                session.stdin.write(f"BEGIN; DELETE FROM b; SELECT repeat('x', 100) FROM a LATERAL VIEW explode(split(space({rows}), ' ')) e; COMMIT;\n")
+                session.stdin.flush()
+                wait_for(lambda pipe=session.stdout: is_full(pipe), "a full pipe")
+                session.send_signal(sent)
+                self.assertEqual(session.wait(timeout=60), code)
+                self.assertEqual(self.listed("transactions"), [])
+                self.assertEqual(self.totals(), [[100, 0]])
