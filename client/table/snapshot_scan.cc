@@ -10,6 +10,7 @@
 #include "client/table/conditions.h"
 #include "storage/table/inspect/foreign_logs.h"
 #include "client/table/iceberg_table.h"
+#include "client/table/listing_recorder.h"
 #include "client/table/table_partitions.h"
 #include "client/table/unfinished_writes.h"
 #include "client/table/warehouse_check.h"
@@ -356,6 +357,7 @@ absl::Status SnapshotScan::StartPartition() {
     return opened.status();
   }
   scan_ = std::move(opened->scan);
+  opened_files_ = std::move(opened->files);
   for (const table::UnreadFile& file : opened->unread) WarnOf(file, name);
   return absl::OkStatus();
 }
@@ -414,7 +416,8 @@ absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
                         table::PartitionValuesOf(name, table_.schema.partition_columns));
   const WriteId next = record ? record->next_write_id : WriteId();
   options.record = std::move(record);
-  auto [scan, suspects] = table::OpenPartition(fs_, dir, write_ids_, visibility_, std::move(options));
+  auto recorder = std::make_unique<ListingRecorder>(fs_);
+  auto [scan, suspects] = table::OpenPartition(*recorder, dir, write_ids_, visibility_, std::move(options));
   if (absl::Status foreign = ReportSuspects(name, next, suspects); !foreign.ok()) scan = foreign;
   // The server may not have noticed yet that the root is gone.
   if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));
@@ -426,13 +429,14 @@ absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
                                      "SetPartitions");
   }
   SKEP_RETURN_IF_ERROR(scan.status());
-  OpenedPartition opened{*std::move(scan)};
+  recorder->Replay();
+  OpenedPartition opened{std::move(recorder), *std::move(scan)};
   const bool warns = WantsStrays() && Ownership(table_).may_read_by_listing();
   if (!warns && !RefusesForeignLogs(table_)) return opened;
   SKEP_ASSIGN_OR_RETURN(
       auto unread,
       table::FindSkippedFiles(
-          fs_, dir, opened.scan->selection(), write_ids_, visibility_, table_.kind));
+          *opened.files, dir, opened.scan->selection(), write_ids_, visibility_, table_.kind));
   const auto log = std::ranges::find_if(unread, IsForeignLog);
   if (log != unread.end() && RefusesForeignLogs(table_)) return table::ForeignLogError(log->path);
   if (warns) opened.unread = std::move(unread);

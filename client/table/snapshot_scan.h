@@ -88,6 +88,7 @@ class SnapshotScan {
 
  private:
   struct OpenedPartition {
+    std::unique_ptr<fs::FileSystem> files;  // those of `scan`
     std::unique_ptr<table::Scan> scan;
     std::vector<table::UnreadFile> unread;
   };
@@ -138,6 +139,7 @@ class SnapshotScan {
   // the server keeps none.
   std::deque<absl::StatusOr<OpenedPartition>> opened_;
   std::deque<std::optional<FileRecord>> records_;
+  std::unique_ptr<fs::FileSystem> opened_files_;  // outlives `scan_`
   std::unique_ptr<table::Scan> scan_;
 };
 
