@@ -79,20 +79,25 @@ void AppendJsonString(std::string_view text, std::string* out) {
 void AppendJsonFloat(float value, std::string* out) { AppendFloating(value, out); }
 void AppendJsonDouble(double value, std::string* out) { AppendFloating(value, out); }
 
-std::string DecimalText(std::string_view digits, int32_t scale) {
-  const bool negative = digits.starts_with('-');
-  if (negative) digits.remove_prefix(1);
-  const auto places = static_cast<size_t>(scale);
-  std::string all = digits.size() <= places ? std::string(places + 1 - digits.size(), '0') : "";
-  all += digits;
-  std::string out = all.substr(0, all.size() - places);
-  std::string_view fraction = std::string_view(all).substr(all.size() - places);
-  fraction = fraction.substr(0, fraction.find_last_not_of('0') + 1);
-  if (!fraction.empty()) {
-    out.push_back('.');
-    out += fraction;
+void AppendDecimal(std::string_view digits, int32_t scale, Places places, std::string* out) {
+  if (digits.starts_with('-')) {
+    out->push_back('-');
+    digits.remove_prefix(1);
   }
-  return negative ? "-" + out : out;
+  const size_t whole = digits.size() - std::min<size_t>(digits.size(), scale);
+  out->append(whole > 0 ? digits.substr(0, whole) : "0");
+  std::string_view fraction = digits.substr(whole);
+  const size_t zeros = scale - fraction.size();
+  if (places == Places::kNeeded) fraction = fraction.substr(0, fraction.find_last_not_of('0') + 1);
+  if (fraction.empty()) return;
+  out->push_back('.');
+  out->append(zeros, '0').append(fraction);
+}
+
+std::string DecimalText(std::string_view digits, int32_t scale, Places places) {
+  std::string text;
+  AppendDecimal(digits, scale, places, &text);
+  return text;
 }
 
 }  // namespace skep::format

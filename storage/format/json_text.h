@@ -16,6 +16,8 @@ void AppendJsonDouble(double value, std::string* out);
 
 // `digits` = an integer's text ("-123"), `scale` ≥ 0: "-1.23". Hive prints no trailing zeros of the
 // fraction.
-std::string DecimalText(std::string_view digits, int32_t scale);
+enum class Places { kNeeded, kAll };
+void AppendDecimal(std::string_view digits, int32_t scale, Places places, std::string* out);
+std::string DecimalText(std::string_view digits, int32_t scale, Places places = Places::kNeeded);
 
 }  // namespace skep::format

@@ -7,6 +7,7 @@
 #include <fmt/compile.h>
 
 #include "storage/base/utf8.h"
+#include "storage/format/json_text.h"
 #include "storage/format/value_text.h"
 #include "storage/format/vocabulary.h"
 
@@ -20,36 +21,23 @@ ColumnText::ColumnText(std::shared_ptr<arrow::Array> array, const HiveType& type
   if (array_->type_id() == arrow::Type::EXTENSION) times_.emplace(*array_);
 }
 
-std::string_view ColumnText::DecimalAt(int64_t row) {
-  const arrow::Decimal128 value(static_cast<const arrow::Decimal128Array&>(*array_).GetValue(row));
-  const __int128 unscaled = __int128{value.high_bits()} << 64 | value.low_bits();
-  const __int128 magnitude = unscaled < 0 ? -unscaled : unscaled;
-  char* const first = digits_ + (unscaled < 0 ? 1 : 0);
-  digits_[0] = '-';
-  char* end = magnitude <= INT64_MAX
-                  ? fmt::format_to(first, FMT_COMPILE("{}"), static_cast<int64_t>(magnitude))
-                  : fmt::format_to(first, FMT_COMPILE("{}"), magnitude);
-  if (type_.scale == 0) return {digits_, end};
-  if (const ptrdiff_t zeros = type_.scale + 1 - (end - first); zeros > 0) {
-    end += zeros;
-    std::fill(first, std::shift_right(first, end, zeros), '0');
-  }
-  char* const point = end++ - type_.scale;
-  std::shift_right(point, end, 1);
-  *point = '.';
-  while (!all_places_ && end[-1] == '0') --end;
-  return {digits_, end[-1] == '.' ? point : end};
-}
-
 std::string_view ColumnText::At(int64_t row) {
   const auto integer = [&](auto value) {
     return std::string_view(digits_, fmt::format_to(digits_, FMT_COMPILE("{}"), value));
   };
   if (type_.kind == TypeKind::kInt) return integer(array_->data()->GetValues<int32_t>(1)[row]);
   if (type_.kind == TypeKind::kBigint) return integer(array_->data()->GetValues<int64_t>(1)[row]);
-  if (type_.kind == TypeKind::kDecimal) return DecimalAt(row);
   text_.clear();
-  if (format::IsCharacterType(type_)) {
+  if (type_.kind == TypeKind::kDecimal) {
+    const arrow::Decimal128 value(
+        static_cast<const arrow::Decimal128Array&>(*array_).GetValue(row));
+    const __int128 wide = __int128{value.high_bits()} << 64 | value.low_bits();
+    const auto narrow = static_cast<int64_t>(wide);
+    format::AppendDecimal(wide == narrow ? integer(narrow) : integer(wide),
+                          type_.scale,
+                          all_places_ ? format::Places::kAll : format::Places::kNeeded,
+                          &text_);
+  } else if (format::IsCharacterType(type_)) {
     std::string_view rest = static_cast<const arrow::BinaryArray&>(*array_).GetView(row);
     if (std::ranges::all_of(rest, [](unsigned char c) { return c < 0x80; })) return rest;
     for (size_t bytes = 0; !rest.empty(); rest.remove_prefix(std::max<size_t>(bytes, 1))) {

@@ -24,8 +24,6 @@ class ColumnText {
   void AppendJson(int64_t row, std::string* out);
 
  private:
-  std::string_view DecimalAt(int64_t row);
-
   std::shared_ptr<arrow::Array> array_;
   const HiveType& type_;
   bool all_places_;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "storage/base/text.h"
+#include "storage/format/json_text.h"
 
 namespace skep::sql {
 namespace {
@@ -103,11 +104,7 @@ std::optional<Int128> Rescale(
 }
 
 std::string DecimalText(Int128 value, int32_t scale) {
-  if (scale == 0) return fmt::to_string(value);
-  const Int128 magnitude = value < 0 ? -value : value;
-  const Int128 unit = PowerOfTen(scale);
-  return fmt::format(
-      "{}{}.{:0{}}", value < 0 ? "-" : "", magnitude / unit, magnitude % unit, scale);
+  return format::DecimalText(fmt::to_string(value), scale, format::Places::kAll);
 }
 
 HiveType UnlimitedResultType(char operation, const HiveType& left, const HiveType& right) {
