@@ -13,6 +13,7 @@
 
 #include "storage/fs/file_system.h"
 #include "storage/remote/http_client.h"
+#include "storage/remote/key_scan.h"
 #include "storage/remote/object_listing.h"
 #include "storage/remote/ranged_file.h"
 #include "storage/remote/remote_error.h"
@@ -49,6 +50,12 @@ class ObjectStore {
   virtual absl::StatusOr<ObjectListing> List(const Operation& operation,
                                              const std::string& prefix,
                                              ListScope scope) = 0;
+  // As the function of this name.
+  virtual absl::Status ScanKeys(const std::string& dir,
+                                const std::string& /*after*/,
+                                const KeyVisit& /*visit*/) {
+    return absl::UnimplementedError(dir + " is not on S3");
+  }
   // Asks for the bytes from `offset` that fill `out`, and returns the reply if it is a success.
   virtual absl::StatusOr<HttpResponse> GetRange(const Operation& operation,
                                                 int64_t offset,

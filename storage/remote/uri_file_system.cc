@@ -18,6 +18,7 @@
 #include "storage/remote/hdfs/view_file_system.h"
 #include "storage/remote/hdfs/webhdfs_file_system.h"
 #include "storage/remote/key_scan.h"
+#include "storage/remote/object_file_system.h"
 #include "storage/remote/s3/s3_store.h"
 
 namespace skep::fs {
@@ -95,9 +96,11 @@ class Mounts {
 absl::Status remote::ScanKeys(const std::string& dir,
                               const std::string& after,
                               const KeyVisit& visit) {
-  if (!IsOnS3(dir)) return absl::UnimplementedError(dir + " is not on S3");
-  SKEP_ASSIGN_OR_RETURN(const UriFileSystem::Route route, Mounts::Get().Find(dir));
-  return ScanS3Keys(*route.fs, route.path, after, visit);
+  SKEP_ASSIGN_OR_RETURN(const auto route,
+                        IsOnS3(dir) ? Mounts::Get().Find(dir) : UriFileSystem::Route());
+  auto* const objects = dynamic_cast<ObjectFileSystem*>(route.fs);
+  if (objects == nullptr) return absl::UnimplementedError(dir + " is not on S3");
+  return objects->store().ScanKeys(route.path, after, visit);
 }
 
 UriFileSystem::UriFileSystem() : ForwardingFileSystem(Mounts::Get().local()) {}

@@ -30,6 +30,13 @@ class S3Store final : public ObjectStore {
     return ListS3Objects(*client_, operation, prefix, scope);
   }
 
+  absl::Status ScanKeys(const std::string& dir,
+                        const std::string& after,
+                        const KeyVisit& visit) override {
+    const std::string prefix = ObjectKey(dir).empty() ? "" : ObjectKey(dir) + "/";
+    return ListS3Objects(*client_, {"list", dir}, prefix, ListScope::kTree, after, visit).status();
+  }
+
   absl::StatusOr<HttpResponse> GetRange(const Operation& operation,
                                         int64_t offset,
                                         std::span<char> out) override {
@@ -76,8 +83,6 @@ class S3Store final : public ObjectStore {
 
   void AbortUploads(const std::string& dir) override { AbortS3Uploads(*client_, dir); }
 
-  S3Client& client() { return *client_; }
-
  private:
   const std::unique_ptr<S3Client> client_;
 };
@@ -87,16 +92,6 @@ class S3Store final : public ObjectStore {
 absl::StatusOr<std::unique_ptr<FileSystem>> MakeS3FileSystem() {
   SKEP_ASSIGN_OR_RETURN(std::unique_ptr<S3Client> client, S3Client::Make());
   return std::make_unique<ObjectFileSystem>(std::make_unique<S3Store>(std::move(client)));
-}
-
-absl::Status ScanS3Keys(FileSystem& s3,
-                        const std::string& dir,
-                        const std::string& after,
-                        const KeyVisit& visit) {
-  auto& store = static_cast<S3Store&>(static_cast<ObjectFileSystem&>(s3).store());
-  const std::string prefix = ObjectKey(dir).empty() ? "" : ObjectKey(dir) + "/";
-  return ListS3Objects(store.client(), {"list", dir}, prefix, ListScope::kTree, after, visit)
-      .status();
 }
 
 }  // namespace skep::fs::remote
