@@ -54,8 +54,8 @@ constexpr std::pair<const char*, int64_t Upkeep::*> kUpkeepFields[] = {
 
 constexpr char kPauseBasis[] =
     "A promotion reads a database's partitions and files about four times, which this assessment "
-    "has timed once. It then changes the metastore, for which 0.2 s a table and 5 ms a partition "
-    "are assumed. Stopping and restarting the engines comes on top.";
+    "has timed once. It then changes the metastore, for which 2 s a database, 0.2 s a table and "
+    "5 ms a partition are assumed. Stopping and restarting the engines comes on top.";
 constexpr char kCompactionBasis[] =
     "One worker rewrites the partitions that are due. On a local disk, Skep's benchmarks give 300 "
     "MB/s and 2 ms a partition on two cores. For remote storage, 50 MB/s and 0.5 s are assumed.";
@@ -234,10 +234,11 @@ void AddPlan(const client::Assessment& assessment, const Assess& options, Json& 
     for (const std::string& name : group) {
       Totals& totals = databases.at(name);
       if (!client::IsSelected({name, ""}, options.only)) totals.in_way.emplace_back("--only");
-      Json& json = report["databases"].emplace_back(Json{{"database", Printable(name)},
-                                                         {"turn", turn},
-                                                         {"waitsFor", totals.in_way},
-                                                         {"pauseSeconds", totals.pause}});
+      Json& json = report["databases"].emplace_back(
+          Json{{"database", Printable(name)},
+               {"turn", turn},
+               {"waitsFor", totals.in_way},
+               {"pauseSeconds", totals.pause > 0 ? totals.pause + 2 : 0}});
       json.update(totals.ToJson());
       const bool is_valid = MakeDatabaseName(name).ok();
       const bool has_any = totals.verdicts["ready"] + totals.verdicts["afterStep"] > 0;
