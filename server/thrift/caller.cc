@@ -44,6 +44,14 @@ void Caller::NoteOpened(TxnId txn, Text user) {
   if (reader_ == Reader::kHive) shared_.hive_transactions.Add(txn.value(), user);
 }
 
+bool Caller::AbortAbandoned(int64_t txn) {
+  if (reader_ == Reader::kHive || txn <= 0) return false;
+  v1::AbortTransactionsRequest request;
+  request.add_txn_ids(txn);
+  v1::AbortTransactionsResponse response;
+  return TryCall(request, &response).ok() && !response.aborted().empty();
+}
+
 void Caller::CheckReaderIsServed(const TableName& table) const {
   if (reader_ == Reader::kHive || environment().trino.admits_trino()) return;
   Unsupported("let Trino, or another client than Hive, read " + table.ToString(),

@@ -7,14 +7,23 @@
 
 namespace skep::thrift {
 
+bool IsRefusal(const absl::Status& status) {
+  return !status.ok() && !absl::IsUnavailable(status) && !absl::IsResourceExhausted(status) &&
+         MetadataOf(status)["cause"] != "failover";
+}
+
+std::string MessageWithReason(const absl::Status& status) {
+  const ErrorReason reason = ReasonOf(status);
+  if (reason == ErrorReason::kUnspecified) return MessageOf(status);
+  return fmt::format("{}: {}", ReasonName(reason), MessageOf(status));
+}
+
 void Check(const absl::Status& status) {
   if (status.ok()) return;
   const ErrorReason reason = ReasonOf(status);
   if (reason == ErrorReason::kShuttingDown || MetadataOf(status)["cause"] == "failover")
     throw HangUp();
-  std::string message = MessageOf(status);
-  if (reason != ErrorReason::kUnspecified)
-    message = fmt::format("{}: {}", ReasonName(reason), message);
+  const std::string message = MessageWithReason(status);
   switch (reason) {
     case ErrorReason::kNoSuchTxn:
     case ErrorReason::kTxnAlreadyCommitted:

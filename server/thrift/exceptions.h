@@ -18,6 +18,10 @@ template <class Exception>
   throw Exception(exception);
 }
 
+// Whether the same call would fail again, unlike one that finds the server busy or going away.
+bool IsRefusal(const absl::Status& status);
+std::string MessageWithReason(const absl::Status& status);
+
 // Throws the Hive exception that matches an error.
 void Check(const absl::Status& status);
 template <class T>

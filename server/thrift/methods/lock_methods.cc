@@ -10,13 +10,15 @@
 namespace skep::thrift {
 namespace {
 
+bool IsWrite(const hive::LockComponent& component) {
+  return OperationOf(component.operationType) != v1::WRITE_OPERATION_UNSPECIFIED;
+}
+
 v1::LockKind KindOf(const hive::LockComponent& component) {
   switch (component.type) {
     case hive::LockType::SHARED_READ:
       // Trino's writers ask for this, which would not keep them out of an overwrite or a rebalance.
-      return OperationOf(component.operationType) == v1::WRITE_OPERATION_UNSPECIFIED
-                 ? v1::LOCK_KIND_SHARED_READ
-                 : v1::LOCK_KIND_SHARED_WRITE;
+      return IsWrite(component) ? v1::LOCK_KIND_SHARED_WRITE : v1::LOCK_KIND_SHARED_READ;
     case hive::LockType::SHARED_WRITE:
       return v1::LOCK_KIND_SHARED_WRITE;
     case hive::LockType::EXCL_WRITE:
@@ -126,11 +128,17 @@ void LockMethods::lock(hive::LockResponse& result, const hive::LockRequest& give
     to->set_kind(KindOf(from));
     to->set_operation(OperationOf(from.operationType));
   }
-  const auto response =
-      caller_.Call<v1::AcquireLocksResponse>(request, [&](const state::State& state, state::Now) {
+  v1::AcquireLocksResponse response;
+  const absl::Status status =
+      caller_.TryCall(request, &response, [&](const state::State& state, state::Now) {
         for (int i = 0; i < request.components_size(); ++i)
           FitToTable(state, given.component[i], *request.mutable_components(i));
       });
+  // After any other exception Trino would ask again, and then show only that it is aborted.
+  if (IsRefusal(status) && std::ranges::any_of(given.component, IsWrite) &&
+      caller_.AbortAbandoned(given.txnid))
+    Throw<hive::TxnAbortedException>(MessageWithReason(status));
+  Check(status);
   result.lockid = response.lock_id();
   SetLockState(response, &result);
   if (std::ranges::count(given.component,
@@ -162,7 +170,15 @@ void LockMethods::check_lock(hive::LockResponse& result, const hive::CheckLockRe
 void LockMethods::unlock(const hive::UnlockRequest& given) {
   v1::ReleaseLockRequest request;
   request.set_lock_id(given.lockid);
-  caller_.Call<v1::ReleaseLockResponse>(request);
+  TxnId given_up;  // by a writer that has waited too long
+  caller_.Call<v1::ReleaseLockResponse>(request, [&](const state::State& state, state::Now) {
+    for (const LockRow& row : state.Locks({.waiting_only = true,
+                                           .after = LockId(std::max<int64_t>(given.lockid, 1) - 1),
+                                           .limit = 1})) {
+      if (row.lock.value() == given.lockid && row.op) given_up = row.txn;
+    }
+  });
+  caller_.AbortAbandoned(given_up.value());
 }
 
 }  // namespace skep::thrift
