@@ -17,6 +17,7 @@
 #include "storage/format/parquet/parquet_format.h"
 #include "storage/fs/checksum.h"
 #include "storage/fs/location.h"
+#include "storage/fs/unlisted_directory.h"
 #include "storage/model/errors.h"
 #include "storage/model/hive/hive_view.h"
 #include "storage/model/values/partition_value.h"
@@ -37,7 +38,8 @@ struct StagedWrite {
   state::TableInfo table;
   WriteId write_id;
   bool is_first = false;  // the write id is new
-  std::string directory;
+  std::string scratch;    // the transaction's directory in the table's
+  std::string directory;  // that, or a secret one in it; empty until that has been created
 
   FileFormat format() const {
     return table.row.format == FileFormat::kParquet ? FileFormat::kParquet : FileFormat::kOrc;
@@ -63,7 +65,14 @@ absl::StatusOr<StagedWrite> FindWrite(const EngineCall& call) {
   const std::string& location = write.table.row.location;
   SKEP_RETURN_IF_ERROR(
       table::MissingIfNotFound(call.dependencies.fs.Stat(location).status(), location));
-  write.directory = fs::JoinPath(location, acid::CompactorTempDirName(call.txn));
+  write.directory = write.scratch = fs::JoinPath(location, acid::CompactorTempDirName(call.txn));
+  // A partition may keep out users whom the table's directory admits.
+  if (!write.table.row.schema.partition_columns.empty() &&
+      call.dependencies.fs.CapabilitiesAt(location).permissions) {
+    SKEP_ASSIGN_OR_RETURN(const auto secret,
+                          fs::FindSecretDirectory(call.dependencies.fs, write.scratch));
+    write.directory = secret.value_or("");
+  }
   return write;
 }
 
@@ -92,6 +101,13 @@ absl::StatusOr<std::string> StagedPath(fs::FileSystem& fs,
       (!fs::IsUri(path) && table::HasLinkBelow(fs, write.table.row.location, path)))
     return wire::BadField("path", Printable(name) + " is no plain file in " + write.directory);
   return path;
+}
+
+// A repeated call must not work beside the first, which removes its directories if it fails.
+absl::Status ClaimWrite(fs::FileSystem& fs, const StagedWrite& write) {
+  if (write.directory.empty()) return absl::NotFoundError("the write has no directory");
+  SKEP_ASSIGN_OR_RETURN(const std::string marker, StagedPath(fs, write, table::kOpenMarker));
+  return fs.RenameNoReplace(marker, fs::JoinPath(write.directory, kFinishingMarker));
 }
 
 class WriteFinisher {
@@ -256,13 +272,16 @@ absl::Status CheckOperation(const v1::FinishWriteRequest& request, WriteOp op, T
 
 absl::StatusOr<v1::BeginWriteResponse> BeginWrite(const EngineCall& call,
                                                   const v1::BeginWriteRequest& /*request*/) {
-  SKEP_ASSIGN_OR_RETURN(const StagedWrite write, FindWrite(call));
+  SKEP_ASSIGN_OR_RETURN(StagedWrite write, FindWrite(call));
   if (write.is_first && write.table.row.schema.partition_columns.empty())
     SKEP_RETURN_IF_ERROR(CheckUnwritten(call, write, {""}));
   const Properties& properties = write.table.row.properties;
   SKEP_ASSIGN_OR_RETURN(const orc::WriterOptions options, orc::WriterOptionsOf(properties));
   fs::FileSystem& fs = call.dependencies.fs;
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(write.directory));
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(write.scratch));
+  if (write.directory.empty()) {
+    SKEP_ASSIGN_OR_RETURN(write.directory, fs::CreateSecretDirectory(fs, write.scratch));
+  }
   SKEP_ASSIGN_OR_RETURN(const std::string marker, StagedPath(fs, write, table::kOpenMarker));
   if (!fs.Stat(marker).ok()) SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, ""));
 
@@ -293,10 +312,7 @@ absl::StatusOr<v1::FinishWriteResponse> FinishWrite(const EngineCall& call,
   SKEP_ASSIGN_OR_RETURN(const StagedWrite write, FindWrite(call));
   SKEP_RETURN_IF_ERROR(CheckOperation(request, op, write.table.row.kind));
   fs::FileSystem& fs = call.dependencies.fs;
-  // A repeated call must not work beside the first, which removes its directories if it fails.
-  SKEP_ASSIGN_OR_RETURN(const std::string marker, StagedPath(fs, write, table::kOpenMarker));
-  const absl::Status claimed =
-      fs.RenameNoReplace(marker, fs::JoinPath(write.directory, kFinishingMarker));
+  const absl::Status claimed = ClaimWrite(fs, write);
   if (absl::IsNotFound(claimed) || absl::IsAlreadyExists(claimed)) {
     return state::TableMayNot(call.table,
                               "finish a write to",
@@ -305,7 +321,7 @@ absl::StatusOr<v1::FinishWriteResponse> FinishWrite(const EngineCall& call,
   SKEP_RETURN_IF_ERROR(claimed);
   v1::FinishWriteResponse response;
   SKEP_RETURN_IF_ERROR(WriteFinisher(call, write, op).Run(request, response));
-  fs.RemoveTree(write.directory).IgnoreError();  // the cleaner removes what is left
+  fs.RemoveTree(write.scratch).IgnoreError();  // the cleaner removes what is left
   return response;
 }
 

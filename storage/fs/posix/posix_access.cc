@@ -20,6 +20,7 @@
 #include "storage/fs/file_system.h"
 #include "storage/fs/posix/posix_retry.h"
 #include "storage/fs/unique_fd.h"
+#include "storage/fs/unlisted_directory.h"
 
 namespace skep::fs {
 namespace {
@@ -122,9 +123,15 @@ void InheritAccess(const PathAt& path,
 }  // namespace
 
 int MakeDirectoryLikeParent(const PathAt& path) {
+  if (BaseName(path.path()) == kUnlistedDirectory)
+    return MakeDirectoryIgnoringUmask(path, kUnlistedMode, /*may_chmod=*/false);
   const UniqueFd dir = OpenParent(path);
+  const bool is_secret = BaseName(ParentPath(path.path())) == kUnlistedDirectory;
+  const UniqueFd above(is_secret ? ::openat(dir.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                                 : -1);
+  const UniqueFd& model = is_secret ? above : dir;
   struct stat parent{};
-  if (!dir.is_open() || ::fstat(dir.get(), &parent) != 0) return errno;
+  if (!model.is_open() || ::fstat(model.get(), &parent) != 0) return errno;
   // Get the mode right at once. A later chmod cannot keep the inherited setgid bit if the process
   // is not in the group or runs under systemd's RestrictSUIDSGID, which also forbids naming it
   // here.
@@ -136,7 +143,7 @@ int MakeDirectoryLikeParent(const PathAt& path) {
     return ::openat(
         dir.get(), BaseName(path.path()).c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   }));
-  InheritAccess(path, made, dir, parent);
+  InheritAccess(path, made, model, parent);
   return 0;
 }
 

@@ -1,12 +1,15 @@
 """EngineService, with pyarrow as the engine. tests/system/spark has a real one."""
 
 import base64
+import os
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pyarrow as pa
 from pyarrow import orc
 
+from tests.support.daemon.other_user import NOBODY, need_root
 from tests.support.daemon.secure_daemon import SecureDaemonTest
 from tests.support.harness import KINDS, wait_for
 
@@ -135,6 +138,32 @@ class Writes(EngineTest):
             self.finish(use, "INSERT", files=files)
             self.assert_rows(table, [{"k": 1, "p": 1}, {"k": 2, "p": None}])
             self.assertEqual(sorted(path.name for path in self.location(table).iterdir()), ["p=1", "p=__HIVE_DEFAULT_PARTITION__"])
+
+    def test_a_user_whom_a_partition_excludes_cannot_find_its_staged_rows(self):
+        def as_nobody(*command):
+            return subprocess.run(command, check=False, user=NOBODY.pw_uid, group=NOBODY.pw_gid, extra_groups=[], capture_output=True, cwd="/").stdout
+        def access(path):
+            return path.stat().st_mode, path.stat().st_gid, {name: os.getxattr(path, name) for name in os.listxattr(path)}
+        need_root()
+        for acl in [], ["-m", "u:daemon:rwx"], ["-m", "u:daemon:rwx,d:u:daemon:rwx"]:
+            table = self.create("k bigint", "--partitioned-by", "p int", *KINDS["orc"])
+            self.insert(table, [{"k": 1, "p": 1}, {"k": 2, "p": 2}])
+            location = self.location(table)
+            for directory in self.home, *location.parents[:2], location, *location.glob("p=*"):
+                directory.chmod(0o2775)
+            os.chown(location, -1, 1)
+            for options in [["-m", "u:nobody:-", location / "p=1"]] + [[*acl, location]] * bool(acl):
+                subprocess.run(["setfacl", *options], check=True)
+            use = self.begin(table)
+            staged = self.stage(use, "000000_1", k=[3])
+            directory = Path(self.call("BeginWrite", **use)["directory"])
+            self.assertEqual(access(directory), access(next(location.glob(".skep-tmp-*"))))
+            self.assertTrue(as_nobody("cat", directory / "000000_1"), "whoever is told the directory can use it")
+            found = as_nobody("find", location, "-name", "000000_*").decode().split()
+            self.assertEqual([Path(path).relative_to(location).parts[0] for path in found], ["p=2"])
+            self.finish(use, "INSERT", files=[{"file": staged, "partition_values": ["1"], "rows": 1}])
+            self.assertEqual(sorted(os.listdir(location)), ["p=1", "p=2"])
+            self.refuses("never begun", "FinishWrite", **self.begin(table), operation="WRITE_OPERATION_INSERT")
 
     def test_the_server_removes_the_files_of_a_dead_driver(self):
         table = self.create("k bigint")

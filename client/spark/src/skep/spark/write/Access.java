@@ -24,7 +24,7 @@ final class Access {
   }
 
   /** Gives a new file in a write's directory the access of that directory, less what its partition's deny. */
-  static void inherit(FileSystem fs, Path file, String partition) throws IOException {
+  static void inherit(FileSystem fs, Path file, Path table, String partition) throws IOException {
     boolean isLocal = fs.getUri().getScheme().equals("file");
     if (isLocal ? partition.isEmpty() : !fs.getUri().getScheme().matches(".*hdfs|viewfs")) {
       return;
@@ -32,7 +32,7 @@ final class Access {
     Access staging = of(fs, file.getParent());
     int mode = staging.mode & 0666;
     Object group = staging.group;
-    Path directory = file.getParent().getParent();
+    Path directory = table;
     try {
       for (String name : partition.isEmpty() ? new String[0] : partition.split("/")) {
         directory = new Path(directory, new Path(null, null, name));

@@ -37,7 +37,7 @@ final class StagedOutput extends CheckedOutputStream {
     }
     StagedOutput output = new StagedOutput(name, fs.create(path, false));
     // As for all of Skep's files, the directory decides instead of a umask.
-    Access.inherit(fs, path, partition);
+    Access.inherit(fs, path, storage.path(write.getTable().getLocation(), ""), partition);
     return output;
   }
 
