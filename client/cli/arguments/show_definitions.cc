@@ -53,9 +53,12 @@ void DefineShow(const CommandGroup& app) {
       "compactions",
       "Lists the compaction queue and its history.\n\nExamples:\n"
       "  skepctl show compactions --state working\n"
-      "  skepctl show compactions sales.orders -o wide\n",
+      "  skepctl show compactions sales.orders -o wide\n"
+      "  skepctl show compactions 'sales.order*'\n",
       [](CLI::App& command, auto& options) {
-        command.add_option("resource", options.resource, "DB, DB.TABLE or DB.TABLE/PARTITION");
+        command.add_option("resource",
+                           options.resource,
+                           "DB, DB.TABLE or a pattern for them, and perhaps /PARTITION");
         command
             .add_option("--state",
                         options.states,

@@ -122,6 +122,12 @@ bool Matches(const v1::Compaction& compaction,
   return type.empty() || AsciiEqualsIgnoreCase(EnumWord(compaction.type()), type);
 }
 
+bool IsOfTargets(const v1::Compaction& compaction, const Targets& targets) {
+  const TableName name{compaction.table().database(), compaction.table().table()};
+  const auto table = std::ranges::find(targets.tables, name, &TableRow::name);
+  return table != targets.tables.end() && targets.Has(*table, compaction.partition()).value_or(false);
+}
+
 absl::StatusOr<v1::ListCompactionsResponse> ListById(Run& run, int64_t id) {
   v1::GetCompactionRequest request;
   request.set_compaction_id(id);
@@ -136,16 +142,21 @@ absl::StatusOr<v1::ListCompactionsResponse> ListCompactions(Run& run,
   if (options.id != 0) return ListById(run, options.id);
   v1::ListCompactionsRequest request;
   Resource resource;
-  if (!options.resource.empty()) {
+  const std::string names = options.resource.substr(0, options.resource.find('/'));
+  const bool is_pattern = HasWildcard(names);
+  if (!options.resource.empty() && !is_pattern) {
     SKEP_ASSIGN_OR_RETURN(resource, ParseResource(options.resource, Scope::kDatabase));
     if (!resource.table.empty()) *request.mutable_table() = ProtoName(resource.name());
     request.set_partition(resource.partition);
   }
   // Only some of the partition columns may have values. An unknown table is reported later.
   Targets targets;
-  if (!resource.partition.empty())
+  if (is_pattern) {
+    SKEP_ASSIGN_OR_RETURN(targets, FindTargets(run, options.resource, ""));
+  } else if (!resource.partition.empty()) {
     targets = FindTargets(run, options.resource, "").value_or(Targets());
-  const bool is_partial = targets.names_table && targets.partition.empty();
+  }
+  const bool is_partial = is_pattern || (targets.names_table && targets.partition.empty());
   if (is_partial) request.clear_partition();
   for (const std::string& name : options.states) {
     SKEP_ASSIGN_OR_RETURN(const v1::CompactionState state, ParseState(name));
@@ -159,8 +170,7 @@ absl::StatusOr<v1::ListCompactionsResponse> ListCompactions(Run& run,
   v1::ListCompactionsResponse kept;
   for (const v1::Compaction& compaction : reply.compactions()) {
     if (limit != 0 && kept.compactions_size() == limit) break;
-    if (is_partial && !targets.Has(targets.tables[0], compaction.partition()).value_or(false))
-      continue;
+    if (is_partial && !IsOfTargets(compaction, targets)) continue;
     if (Matches(compaction, resource, options)) *kept.add_compactions() = compaction;
   }
   return kept;

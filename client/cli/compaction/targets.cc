@@ -17,8 +17,6 @@
 namespace skep::cli {
 namespace {
 
-bool HasWildcard(std::string_view text) { return text.find_first_of("*?[") != text.npos; }
-
 absl::StatusOr<std::vector<TableRow>> TablesMatching(Run& run, const std::string& pattern) {
   const auto list = [&](const std::string& database) -> absl::StatusOr<std::vector<TableRow>> {
     v1::ListTablesRequest request;
@@ -77,6 +75,8 @@ absl::Status KeepSuitableTables(Run& run,
 }
 
 }  // namespace
+
+bool HasWildcard(std::string_view text) { return text.find_first_of("*?[") != text.npos; }
 
 absl::StatusOr<Targets> FindTargets(Run& run, const std::string& target, const std::string& where) {
   const std::string names = target.substr(0, target.find('/'));

@@ -3,6 +3,7 @@
 // The tables and partitions that `compact`, `explain compaction` and `cancel compaction` work on.
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/cli/context.h"
@@ -32,6 +33,8 @@ struct Targets {
   // The partitions that have deltas, costliest first.
   absl::StatusOr<std::vector<v1::CompactionNeed>> Rank(Run& run);
 };
+
+bool HasWildcard(std::string_view text);
 
 // `target` is DB or DB.TABLE, or a shell pattern for them, and may go on with /COLUMN=VALUE for any
 // partition columns. Errors: kNoSuchTable; kInvalidRequest if no table has the columns.

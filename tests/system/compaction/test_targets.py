@@ -43,6 +43,19 @@ class TargetTest(DaemonTest):
 class WithoutWorkers(TargetTest):
     daemon_options = ("--compactor.workers", "0")
 
+    def test_the_queue_is_listed_by_the_pattern_that_filled_it(self):
+        def shown(pattern):
+            return sorted(f"{one['table']['table']}/{one['partition']}".rstrip("/") for one in self.json("show", "compactions", pattern)["compactions"])
+        self.table("orders", 1, (1, 1), (2, 1))
+        self.table("items", 1)
+        self.sql(f"CREATE DATABASE other{self.db}")
+        self.queued(self.table("orders", 1, db=f"other{self.db}"), "--type", "major")
+        queued = sorted(self.queued(f"{self.db}.*", "--type", "major"))
+        self.assertEqual([shown(f"{self.db}.*"), len(queued)], [queued, 3])
+        self.assertEqual(shown(f"*{self.db}.o*"), ["orders", "orders/y=1/m=1", "orders/y=2/m=1"])
+        self.assertEqual(shown(f"{self.db}.*/y=2"), ["orders/y=2/m=1"])
+        self.fails("no database or transactional table matches", "show", "compactions", "missing.*")
+
     def test_a_condition_that_does_not_suit_a_table_passes_over_it(self):
         self.sql(f"""USE {self.db}; CREATE TABLE texts (k int) PARTITIONED BY (m string); INSERT INTO texts VALUES (1, '9'), (2, '10');
                      CREATE TABLE days (k int) PARTITIONED BY (m date); INSERT INTO days VALUES (1, '2026-01-01')""")
@@ -232,6 +245,8 @@ class WithInitiator(TargetTest):
         self.fails("other letter case", "sql", f"ALTER DATABASE {self.db} SET DBPROPERTIES ('no_auto_compaction' = 'true', 'NO_AUTO_COMPACTION' = 'false')")
         self.sql(f"ALTER DATABASE {self.db} SET DBPROPERTIES ('NO_AUTO_COMPACTION' = 'false')")
         self.set_off("TRUE")
+        self.assertEqual([self.ctl("sql", "-o", "csv", f"DESCRIBE DATABASE EXTENDED {name}").split()[1].split(",")[-1] for name in (self.db, "default")],
+                         ["{no_auto_compaction=TRUE}", '""'])
         table = self.table("t", 12, (1, 1))
         self.table("u", 12)
         self.ctl("set", "properties", table, "NO_AUTO_COMPACTION=false")

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "client/session/session_impl.h"
 #include "client/sql/statements/statements.h"
 #include "client/sql/translate/functions.h"
 #include "storage/base/status_macros.h"
@@ -54,15 +55,26 @@ absl::StatusOr<std::vector<client::TableDescription>> TakeTableFilter(Context& c
 }
 
 absl::Status DescribeDatabase(Context& context) {
-  context.parser.Try("EXTENDED");
+  const bool extended = context.parser.Try("EXTENDED");
   const size_t offset = context.parser.offset();
   const std::string name = context.parser.TakeIdentifier("a database");
   SKEP_RETURN_IF_ERROR(context.parser.Finish());
   SKEP_RETURN_IF_ERROR(context.CheckDatabase(name, offset));
-  SKEP_ASSIGN_OR_RETURN(const auto databases, context.session().ListDatabases());
-  const auto found = std::ranges::find(databases, name, &client::DatabaseDescription::name);
-  return context.Emit({"db_name", "comment"},
-                      {{name, found == databases.end() ? "" : found->comment}});
+  v1::ListDatabasesRequest request;
+  request.set_name(name);
+  SKEP_ASSIGN_OR_RETURN(auto found, context.session().impl().Call(std::move(request)));
+  if (found.databases().empty()) found.add_databases();  // `default` need not be stored
+  const auto& database = found.databases(0);
+  if (!extended) return context.Emit({"db_name", "comment"}, {{name, database.comment()}});
+  const Properties sorted(database.properties().begin(), database.properties().end());
+  const std::string pairs =
+      JoinText(sorted, ", ", [](const auto& one) { return one.first + "=" + one.second; });
+  return context.Emit({"db_name", "comment", "location", "owner_name", "parameters"},
+                      {{name,
+                        database.comment(),
+                        database.location(),
+                        database.owner(),
+                        pairs.empty() ? "" : "{" + pairs + "}"}});
 }
 
 absl::Status ShowDatabases(Context& context) {
