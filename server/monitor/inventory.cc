@@ -1,6 +1,7 @@
 #include "server/monitor/inventory.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "server/duties/blocking_call.h"
 #include "server/state/trash/trash.h"
@@ -46,17 +47,27 @@ void AddToRanking(const PartitionNeed& one, Ranking& ranking) {
   ranking.rewrite_bytes += one.need.rewrite_bytes;
 }
 
+std::pair<std::vector<state::StoredTable>, Ranking> BeginRanking(const state::State& state,
+                                                                 state::Now now) {
+  std::vector<state::StoredTable> tables = state.trash().StoredTables();
+  Ranking ranking;
+  ranking.time = now.wall;
+  for (const state::StoredTable& table : tables) {
+    const TableRow* const row = state.catalog().FindTable(table.id);
+    if (table.stage == state::StoredTable::Stage::kLive && row != nullptr &&
+        IsTransactional(row->kind) && !row->files_recorded)
+      ranking.unrecorded.push_back(row->name);
+  }
+  return {std::move(tables), std::move(ranking)};
+}
+
 }  // namespace
 
 absl::StatusOr<Ranking> RankPartitions(duties::CommandPort& port,
                                        const duties::InitiatorRules& rules,
                                        const std::atomic<bool>& cancelled) {
-  Ranking ranking;
-  const auto list = [](const state::State& state, state::Now now) {
-    return std::pair(state.trash().StoredTables(), now.wall);
-  };
-  SKEP_ASSIGN_OR_RETURN(const auto listed, duties::BlockingRead(port, list));
-  ranking.time = listed.second;
+  SKEP_ASSIGN_OR_RETURN(const auto listed, duties::BlockingRead(port, &BeginRanking));
+  Ranking ranking = listed.second;
   for (const state::StoredTable& table : listed.first) {
     bool has_more = table.stage == state::StoredTable::Stage::kLive && table.recorded.files > 0;
     for (std::string after; has_more;) {

@@ -27,6 +27,8 @@ struct Ranking {
   std::vector<PartitionNeed> due;  // the costliest for readers first
   int64_t due_count = 0;           // of all partitions that are not held back, as are the bytes
   int64_t rewrite_bytes = 0;
+  // Some of their partitions may be missing, because their files are still being recorded.
+  std::vector<TableName> unrecorded;
 };
 
 // Blocks, but holds the loop only for some partitions at a time.

@@ -39,10 +39,18 @@ std::string NeedsTable(std::span<const PartitionNeed> needs) {
 }
 
 std::string WhatNeedsCompaction(const Ranking& ranking, Timestamp now) {
-  const std::string html = "<section><h2>What needs compaction</h2>\n";
+  std::string html = "<section><h2>What needs compaction</h2>\n";
+  if (const size_t count = ranking.unrecorded.size(); count > 0) {
+    html += fmt::format(
+        "<p>This is incomplete, because the files of {}{} are still being recorded.</p>\n",
+        ranking.unrecorded.front().ToString(),
+        count == 1 ? "" : " and " + Counted(std::ssize(ranking.unrecorded) - 1, "other table"));
+  }
   if (ranking.time == Timestamp()) return html + "<p>Counting.</p></section>\n";
   const std::string age = "<small>Counted " + Age(now, ranking.time) + " ago.</small>";
-  if (ranking.due.empty()) return html + "<p>Nothing is due. " + age + "</p></section>\n";
+  if (ranking.due.empty())
+    return html + (ranking.unrecorded.empty() ? "<p>Nothing is due. " : "<p>") + age +
+           "</p></section>\n";
   std::string summary = "<p>Those that are due are held back. " + age + "</p>\n";
   if (ranking.due_count > 0) {
     summary =

@@ -1,9 +1,11 @@
 """What the status page answers, and whether its commands work."""
 
+import contextlib
 import getpass
 import html
 import re
 import shlex
+import sqlite3
 
 from tests.support.daemon.monitor_harness import MARKUP, MonitorTest
 from tests.support.daemon.secure_daemon import Client, lock_on
@@ -79,6 +81,25 @@ class Compaction(PageCase):
         self.assertRegex(self.get(f"/table?name={self.database}.t"), r"(?s)/p=1000</a>.*refused.*</th></tr>\n<tr><td>p=1299<")
         self.sql("DROP TABLE t")
         wait_for(lambda: "Nothing is due" in self.get("/"), "the next count")
+
+
+class UnrecordedFiles(PageCase):
+    def test_the_ranking_says_that_it_is_incomplete_until_they_are_recorded(self):
+        self.sql("CREATE TABLE t (k int); INSERT INTO t VALUES (1)")
+        location = self.home / f"warehouse/{self.database}.db/t"
+        self.stop_daemon()
+        with contextlib.closing(sqlite3.connect(self.home / "store/skep.db")) as store, store:
+            store.execute("DELETE FROM files")  # as an upgrade from an early release leaves it
+            store.execute("UPDATE tables SET files_recorded = 0")
+        away = location.rename(self.home / "away")  # so that nothing can be recorded
+        self.start_daemon()
+        wait_for(lambda: f"incomplete, because the files of {self.database}.t are" in self.section("What needs compaction"), "the count")
+        self.assertNotIn("Nothing is due", self.get("/"))
+        self.stop_daemon()
+        away.rename(location)
+        self.start_daemon()
+        wait_for(lambda: "Nothing is due" in self.get("/"), "the record")
+        self.assertNotIn("incomplete", self.section("What needs compaction"))
 
 
 class Tables(PageCase):
