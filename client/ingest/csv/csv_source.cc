@@ -177,7 +177,8 @@ class CsvSource final : public TextSource {
     if (is_fork_) return false;
     if (stop == CsvStop::kUndecided) {
       SKEP_RETURN_IF_ERROR(input_->FillSample(kConventionSampleBytes, 0));
-      SKEP_ASSIGN_OR_RETURN(const bool decided, ChooseEscapes(Sample(RowText()), reading_));
+      SKEP_ASSIGN_OR_RETURN(const bool decided,
+                            ChooseEscapes(Sample(RowText()), TypedFields(), reading_));
       if (decided) return true;
     }
     if (input_->at_end() || (stop != CsvStop::kNone && stop != CsvStop::kUndecided))
@@ -320,6 +321,12 @@ class CsvSource final : public TextSource {
     return absl::OkStatus();
   }
 
+  std::vector<bool> TypedFields() const {
+    return Transformed(targets_, [this](const auto& i) {
+      return i && !survey_ && !IsTextType(target_.columns[*i].type);
+    });
+  }
+
   // Learns from the rows that have been read so far, without consuming them.
   void ObserveSample() {
     const std::vector<std::string> names =
@@ -328,7 +335,8 @@ class CsvSource final : public TextSource {
             : Transformed(targets_, [this](const auto& i) { return target_.columns[*i].name; });
     const std::string_view text =
         RowFilter(reading_, options_, names, true).WithoutFooter(input_->text(), /*at_end=*/false);
-    ChooseEscapes({input_->name(), text, line_, input_->at_end(), options_}, reading_)
+    ChooseEscapes(
+        {input_->name(), text, line_, input_->at_end(), options_}, TypedFields(), reading_)
         .IgnoreError();  // Next reports it
     nulls_.emplace(reading_, options_);
     std::vector<ValueEvidence> values(target_.columns.size());

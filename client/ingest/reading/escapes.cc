@@ -125,6 +125,23 @@ void Eliminate(std::vector<Trial>& trials,
        });
 }
 
+// Where quotes are text, "" is the empty string only until the rows have shown how NULL is written.
+Trial WithNullsKnown(const TextSample& sample,
+                     const std::vector<bool>& typed,
+                     Reading reading,
+                     const Trial& trial) {
+  NullRule nulls(reading, sample.options);
+  for (const CsvBlock& block : trial.blocks) {
+    for (size_t i = 0; i < block.fields.size(); ++i) {
+      if (const size_t column = i % block.width(); column < typed.size())
+        nulls.Observe(block.fields[i], block.forms[i], typed[column]);
+    }
+  }
+  reading.marks_nulls |= nulls.marks_nulls();
+  reading.spells_nulls |= nulls.spells_nulls();
+  return TryDialect(sample, reading, trial.escapes, trial.quoting);
+}
+
 absl::Status CheckAgreement(const TextSample& sample, const std::vector<Trial>& trials) {
   const auto mismatch = [](const Trial& a, const Trial& b) -> std::optional<size_t> {
     const auto [left, right] = std::ranges::mismatch(a.rows, b.rows, std::ranges::equal);
@@ -151,7 +168,9 @@ absl::Status CheckAgreement(const TextSample& sample, const std::vector<Trial>& 
 
 }  // namespace
 
-absl::StatusOr<bool> ChooseEscapes(const TextSample& sample, Reading& reading) {
+absl::StatusOr<bool> ChooseEscapes(const TextSample& sample,
+                                   const std::vector<bool>& typed,
+                                   Reading& reading) {
   const std::string_view text = sample.text;
   if (reading.escapes != Escapes::kDetect ||
       (text.find('\\') == std::string_view::npos &&
@@ -182,6 +201,8 @@ absl::StatusOr<bool> ChooseEscapes(const TextSample& sample, Reading& reading) {
     trials.insert(trials.end() - 1, std::move(as_written));
   }
   Eliminate(trials, found, reading, text);
+  if (tabs && trials.size() > 1 && trials.back().escapes == Escapes::kAll)
+    trials.back() = WithNullsKnown(sample, typed, reading, trials.back());
   const Trial& chosen = trials[0];
   if (chosen.fits && chosen.bytes <= common.bytes) return false;
   if (chosen.fits) SKEP_RETURN_IF_ERROR(CheckAgreement(sample, trials));

@@ -70,7 +70,10 @@ absl::StatusOr<std::optional<Reading>> ChooseLayout(const TextSample& sample,
                                                     const std::vector<Column>& in_order);
 
 // Decides what quotes and backslashes mean, as far as the complete rows of the sample depend on it.
-// Returns whether anything was decided.
-absl::StatusOr<bool> ChooseEscapes(const TextSample& sample, Reading& reading);
+// `typed` says of each field of a row whether its column does not hold text. Returns whether
+// anything was decided.
+absl::StatusOr<bool> ChooseEscapes(const TextSample& sample,
+                                   const std::vector<bool>& typed,
+                                   Reading& reading);
 
 }  // namespace skep::ingest

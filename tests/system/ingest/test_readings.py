@@ -98,6 +98,8 @@ class Escapes(ReadingTest):
             (TEXT, "k\ts\n1\tCORP\\tom\n", 'line 2: reads as ["1", "CORP\\tom"]', {"--escapes none": [[1, "CORP\\tom"]], "--escapes all": [[1, "CORP\tom"]]}),
             (TEXT, "1\t\\N\n2\tC:\\new\n", "line 2", {"--escapes none": [[1, None], [2, "C:\\new"]], "--escapes all": [[1, None], [2, "C:\new"]]}),
             (TEXT, '1,"a\\\\,b"\n', "line 1", {"--escapes none": [[1, "a\\\\,b"]], "--escapes quoted": [[1, "a\\,b"]]}),
+            ("k int, a string, b string", '1\t""\tC:\\new\n2\t\\N\tx\n', '["1", """", "C:\\x0aew"] with --escapes all',
+             {"--escapes all": [[1, '""', "C:\new"], [2, None, "x"]]}),
             (TEXT, '1\t"big"\n', "line 1", {"--escapes none": [[1, "big"]], "--no-quoting": [[1, '"big"']]}),
             (TEXT, 'k,s\n1,"big" one\n', "line 2: text follows a closing quote", {"--no-quoting": [[1, '"big" one']]}),
         ])
