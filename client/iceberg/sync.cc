@@ -60,7 +60,7 @@ class Syncer {
     const absl::Status status = Publish();
     if (!status.ok() && !may_have_committed_) files().RemoveAttempt().IgnoreError();
     SKEP_RETURN_IF_ERROR(client::ReportIfDamaged(session_, source_->table(), status));
-    if (!options_.dry_run) WarnIncrementalReaders();
+    options_.dry_run ? WarnOfPadding() : WarnIncrementalReaders();
     if (options_.verify && !options_.dry_run) SKEP_RETURN_IF_ERROR(VerifyOrWarn());
     reading->Commit().IgnoreError();  // it has only held the files
     result_.source_id = source_->table().id;
@@ -135,6 +135,16 @@ class Syncer {
     return outer.Run(partitions.size(), [&](const Task& task) {
       return visit(task.index, {many ? 1 : threads, task.poll});
     });
+  }
+
+  void WarnOfPadding() const {
+    for (const Column& column : source_->columns()) {
+      if (!HasKind(column.type, TypeKind::kChar, TypeKind::kChar)) continue;
+      options_.warn(Printable(fmt::format(
+          "Iceberg has no CHAR, so the values of `{}` keep their padding, which then counts in "
+          "comparisons; use rtrim in the copy's queries",
+          column.name)));
+    }
   }
 
   void WarnIncrementalReaders() const {

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import signal
 import subprocess
 import time
@@ -41,6 +42,11 @@ class Sync(SyncTest):
     def test_generated_histories(self):
         for seed in seeds(1, 21):
             self.check_histories(seed, KINDS if seed > 0 else ["acid", "parquet", "text"])
+
+    def test_a_dry_run_tells_of_the_padding_of_char(self):
+        table = self.create("tier char(4), name varchar(4), tags array<char(2)>")
+        done = self.try_ctl("iceberg", "sync", table, "--to", table + "_ice", "--dry-run")
+        self.assertEqual((done.returncode, re.findall(r"`(\w+)` keep their padding", done.stderr)), (0, ["tier", "tags"]), done.stderr)
 
     def test_tables_that_hive_wrote(self):
         self.assertGreater(self.check_hives_tables("4.1.0/[bgj]*/**/ddl.sql"), 10)
