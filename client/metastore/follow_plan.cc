@@ -96,7 +96,10 @@ class FollowPlanner {
     faults_.push_back(fault);
     context_.listed.erase(name);
     const auto own = own_.find(name);
-    if (own == own_.end() || !IsTransactional(own->second.kind)) return absl::OkStatus();
+    if (own == own_.end()) return absl::OkStatus();
+    // Hive no longer knows where the partitions of a sealed table are.
+    if (context_.hive.tables().at(name).is_sealed) kept_.insert(own->second.id);
+    if (!IsTransactional(own->second.kind)) return absl::OkStatus();
     TableInfo row = own->second;
     kept_.insert(row.id);
     if (!write_ids_.contains(row.id)) return absl::OkStatus();  // it is suspended already

@@ -121,6 +121,15 @@ class MockMetastore:
         if delete and table.sd.location and ("EXTERNAL" not in table.parameters or "external.table.purge" in table.parameters):
             shutil.rmtree(Path(table.sd.location.removeprefix("file:")), ignore_errors=True)
 
+    def truncate_table(self, database: str, name: str) -> None:
+        """Like Hive, it looks neither at the table's type nor at its parameters."""
+        table = self.tables[f"{database}.{name}"]
+        for one in self.partitions[f"{database}.{name}"].values() if table.partitionKeys else [table]:
+            if not one.sd.location:
+                raise hive.MetaException("Can not create a Path from a null string")
+            for file in Path(one.sd.location.removeprefix("file:")).iterdir():
+                file.unlink()
+
     def get_all_tables(self, database: str) -> list[str]:
         return [table.tableName for table in self.tables.values() if table.dbName == database]
 

@@ -21,6 +21,7 @@ service Setup extends calls.MetastoreCalls {
       throws (1: hive.InvalidObjectException o1, 2: hive.AlreadyExistsException o2, 3: hive.MetaException o3)
   bool drop_partition(1: string db_name, 2: string tbl_name, 3: list<string> part_vals, 4: bool deleteData)
       throws (1: hive.NoSuchObjectException o1, 2: hive.MetaException o2)
+  void truncate_table(1: string dbName, 2: string tableName) throws (1: hive.MetaException o1)
   bool submit_for_cleanup(1: hive.CompactionRequest o1, 2: i64 o2, 3: i64 o3) throws (1: hive.MetaException o1)
   hive.AllocateTableWriteIdsResponse allocate_table_write_ids(1: hive.AllocateTableWriteIdsRequest rqst)
       throws (1: hive.NoSuchTxnException o1, 2: hive.TxnAbortedException o2, 3: hive.MetaException o3)

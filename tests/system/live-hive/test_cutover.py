@@ -1,6 +1,9 @@
 """skepctl promote and failback, with --metastore."""
 
+import base64
+import contextlib
 import json
+import re
 import shutil
 import subprocess
 from copy import deepcopy
@@ -9,7 +12,7 @@ from datetime import UTC, datetime
 from hive_types import ttypes as hive
 from test_follower import FollowerTest, contents
 
-from tests.support.harness import SKEPCTL
+from tests.support.harness import SKEPCTL, wait_for
 from tests.support.hive.metastore_harness import ROWS, ROWS_WITHOUT_SECOND, WITH_HIVE, names_in
 from tests.support.hive.metastore_servers import disconnect
 
@@ -121,7 +124,7 @@ class Cutover(CutoverTest):
         self.commit(txn)
         self.request()
         self.fails("is initiated", *self.move("promote"))
-        self.fails("one whole database", "promote", f"{self.db}.t", "--metastore", self.proxy.uri)
+        self.fails("whole databases", "promote", f"{self.db}.t", "--metastore", self.proxy.uri)
 
     def test_a_late_write_of_hives_is_noticed_and_a_drop_there_deletes_nothing(self):
         directory, table = self.filled(), f"{self.db}.t"
@@ -194,10 +197,10 @@ class Cutover(CutoverTest):
             self.define(name)
         txns = [self.write(name, end="open") for name in "ab"]
         self.request()
-        self.set_database_parameters({"no_auto_compaction": "false"})
+        self.set_database_parameters({"repl.source.for": "policy"})
         for options in [], ["--dry-run"]:
             done = self.try_ctl(*self.move("promote", *options))
-            self.assertRegex(done.stderr, r"4 obstacles:\n.*\.a .*is open.*\n.*\.b .*is open.*\n.*\.t .*is initiated.*\n.*no_auto_compaction")
+            self.assertRegex(done.stderr, r"4 obstacles:\n.*\.a .*is open.*\n.*\.b .*is open.*\n.*\.t .*is initiated.*\n.*repl.source.for")
         self.assertEqual(self.proxy.arguments("alter_table_with_environment_context"), [])
         for txn in txns:
             self.abort(txn)
@@ -302,6 +305,101 @@ class Cutover(CutoverTest):
         self.assert_dump(directory, [*ROWS, NEW_ROW])
 
 
+class HalfMovedSite(CutoverTest):
+    def external(self, name, **definition):
+        return self.define(name, stored_as="text", kind="EXTERNAL_TABLE", properties={"EXTERNAL": "TRUE"}, **definition)
+
+    def view(self, name, text, of_trino=False):
+        expanded = text
+        if of_trino:
+            text = base64.b64encode(json.dumps({"originalSql": text, "catalog": "hive", "schema": self.db}).encode()).decode()
+            text, expanded = f"/* Presto View: {text} */", "/* Presto View */"
+        self.hms.create_table(hive.Table(*reversed(name.split(".")), "owner", partitionKeys=[], parameters={"presto_view": "true"} if of_trino else {},
+                                         sd=hive.StorageDescriptor([hive.FieldSchema("k", "int")], serdeInfo=hive.SerDeInfo()),
+                                         tableType="VIRTUAL_VIEW", viewOriginalText=text, viewExpandedText=expanded))
+
+    def test_a_promotion_names_exactly_the_views_that_it_breaks(self):
+        def warnings(*options):
+            done = self.try_ctl(*self.move("promote", *options))
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return dict(re.findall(r"view \w+\.(\w+) .*(fail in Hive|fail in Skep|Skep's catalog|cannot tell)", done.stderr))
+        self.filled()
+        web = f"web{self.db}"
+        self.hms.create_database(hive.Database(web, parameters={}))
+        self.addCleanup(self.hms.drop_database, web, True, True)
+        for name, source in [(f"{self.db}.own", f"{self.db}.t"), (f"{web}.direct", f"{self.db}.t"), (f"{web}.indirect", f"{self.db}.own"),
+                             (f"{self.db}.outward", f"{web}.constant"), (f"{web}.harmless", f"{self.db}.outward")]:
+            self.view(name, "SELECT `{1}`.`k` FROM `{0}`.`{1}`".format(*source.split(".")))
+        self.view(f"{web}.constant", f"SELECT length('from {self.db}.t') AS `k`")
+        self.view(f"{web}.torn", "SELECT 'k")
+        self.view(f"{self.db}.trinos", "SELECT k FROM t", of_trino=True)
+        broken = {"direct": "fail in Hive", "indirect": "fail in Hive", "trinos": "Skep's catalog", "torn": "cannot tell"}
+        self.assertEqual(warnings("--dry-run"), broken | {"outward": "fail in Skep"})
+        self.ctl("replicate", f"{web}.*", "--metastore", self.proxy.uri)
+        self.assertEqual(warnings(), broken)
+        self.assertEqual(self.sql(f"SELECT count(*) FROM {web}.direct, {web}.indirect, outward").split()[1:], ["9"])
+
+    def test_an_import_does_not_pass_over_a_followed_table(self):
+        self.filled()
+        command = "import", "--metastore", self.proxy.uri, "--only", self.db
+        self.replicate()
+        for arguments in command, (*command, "--dry-run"), ("import", self.root):
+            self.fails(f"`skepctl promote '{self.db}.*' --metastore {self.proxy.uri}`", *arguments)
+        self.ctl("drop", "table", f"{self.db}.t", "--yes")
+        for _ in range(2):
+            self.ctl(*command)
+        self.insert(f"{self.db}.t", [NEW_ROW])
+        self.assert_rows(f"{self.db}.t", [*ROWS, NEW_ROW])
+
+    def test_a_truncate_in_hive_spares_external_tables_also_after_an_interruption(self):
+        self.external("y", partitioned=True)
+        for directory in self.external("x"), self.add_partition("y", "a", self.root / "elsewhere"):
+            (directory / "000000_0").write_text("1|a\n")
+        self.proxy.before["drop_partitions_req"] = disconnect
+        self.assertIn("run this again to finish", self.try_ctl(*self.move("promote")).stderr)
+        for _ in range(2):
+            self.ctl(*self.move("promote"))
+            for name in "xy":
+                with contextlib.suppress(hive.MetaException):
+                    self.hms.truncate_table(self.db, name)
+            self.assertEqual(self.sql("SELECT * FROM x, y").split()[1:], ["1,a,1,a,a"])
+            self.ctl(*self.move("failback"))
+            (partition,) = self.hms.get_partitions_by_names_req(hive.GetPartitionsByNamesRequest(self.db, "y", ["p=a"])).partitions
+            self.assertEqual([self.in_hive("x").sd.location, partition.sd.location], [f"file:{self.root}/x", f"file:{self.root}/elsewhere"])
+
+    def test_a_database_that_overrules_its_tables_keeps_that_setting_but_not_for_the_fences(self):
+        def parameters():
+            return self.hms.get_database(self.db).parameters
+        self.filled()
+        self.set_database_parameters(given := {"no_auto_compaction": "false", "team": "a"})
+        at_fence = []
+        self.proxy.before["alter_table_with_environment_context"] = lambda: at_fence.append(dict(parameters()))
+        for _ in range(2):
+            self.ctl(*self.move("promote"))
+            self.assertEqual(["no_auto_compaction" in one for one in (*at_fence, parameters())], [False, False])
+            self.assertIn("{no_auto_compaction=false, team=a}", self.sql(f"DESCRIBE DATABASE EXTENDED {self.db}"))
+        self.ctl(*self.move("failback"))
+        self.assertEqual(parameters(), given)
+
+    def test_a_failback_names_the_transactions_that_it_waits_for(self):
+        self.filled()
+        self.ctl(*self.move("promote"))
+        self.assertNotIn("wait", self.try_ctl(*self.move("failback", "--dry-run")).stderr)
+        for statement, role in ("SELECT * FROM t", "readers of"), ("INSERT INTO t VALUES (9, 'z')", "locks on"):
+            with subprocess.Popen([SKEPCTL, "sql"], env=self.env, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as session:
+                print(f"USE {self.db}; BEGIN; {statement}; SELECT 'begun';", file=session.stdin, flush=True)
+                next(line for line in session.stdout if "begun" in line)
+                (txn,) = json.loads(self.ctl("show", "transactions", "--json"))["transactions"]
+                if role == "readers of":
+                    self.ctl("compact", f"{self.db}.t", "--type", "major", "--wait")
+                for options in ["--dry-run"], ["--timeout", "1s"]:
+                    self.assertIn(f"{role} {self.db}.t: transaction {txn['txnId']} of ", self.try_ctl(*self.move("failback", *options)).stderr)
+                session.communicate("COMMIT;")
+            wait_for(lambda: "wait" not in self.try_ctl(*self.move("failback", "--dry-run")).stderr, "the cleaner")
+        self.ctl(*self.move("failback"))
+        self.assert_dump(self.root / "t", [*ROWS, NEW_ROW])
+
+
 class Hive4Names(CutoverTest):
     def test_an_output_is_rewritten_only_if_hive_has_aborted_its_transaction(self):
         kept, other = self.filled(), self.filled("other")
@@ -391,6 +489,8 @@ class Hive4Cleaner(CutoverTest):
 
     def test_a_store_from_before_the_promotion_does_not_lift_a_sealed_fence(self):
         self.filled(second="abort")
+        self.define("x", partitioned=True, stored_as="text", kind="EXTERNAL_TABLE", properties={"EXTERNAL": "TRUE"})
+        self.add_partition("x", "a")
         self.replicate()
         self.stop_daemon()
         stores = {path: path.read_bytes() for path in self.home.glob("**/skep.db*") if path.is_file()}
@@ -404,6 +504,8 @@ class Hive4Cleaner(CutoverTest):
         self.start_daemon()
         for direction in "failback", "promote":
             self.fails("skepctl register table", *self.move(direction))
+        self.ctl("drop", "table", f"{self.db}.t", "--yes")
+        self.fails("Hive no longer has the directories", *self.move("promote"))
         self.assertEqual(self.writers("t"), "")
 
 

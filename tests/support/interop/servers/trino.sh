@@ -3,6 +3,7 @@
 #
 # SKEP_TRINO_CATALOG holds more lines for the properties of `hive`. Trino needs Java 24 or later. That is
 # SKEP_TRINO_JAVA, or else one under /usr/lib/jvm, or else it is fetched.
+# With SKEP_TRINO_SECOND_METASTORE, there is also the catalog `skep` on that metastore.
 # shellcheck shell=bash disable=SC2034,SC2154
 version=476
 pin="$version hive iceberg"
@@ -39,6 +40,9 @@ start() {
     "${SKEP_TRINO_CATALOG:-}" >"$state/etc/catalog/hive.properties"
   printf '%s\n' connector.name=iceberg hive.metastore.uri="$SKEP_TRINO_METASTORE" fs.hadoop.enabled=true \
     >"$state/etc/catalog/iceberg.properties"
+  [[ -z "${SKEP_TRINO_SECOND_METASTORE:-}" ]] ||
+    printf '%s\n' connector.name=hive hive.metastore.uri="$SKEP_TRINO_SECOND_METASTORE" fs.hadoop.enabled=true \
+      >"$state/etc/catalog/skep.properties"
   cd "$state" || return
   spawn trino "$java" -Xmx2G -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256M \
     -Djdk.attach.allowAttachSelf=true -Dconfig=etc/config.properties -cp "$cache/lib/*" io.trino.server.TrinoServer
