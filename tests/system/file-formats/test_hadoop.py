@@ -37,12 +37,16 @@ class Hadoop(FilesTest, SyncTest):
                 if name == "p-rc-binary":
                     ddl = ddl.replace("TBLPROPERTIES (", f"TBLPROPERTIES ({HIVE_2_IN_UTC},")
                 # As an upgrade to HDP 3 leaves it.
-                delta = self.writable_copy(case / "table", self.home / name / "delta_0000001_0000001_0000")
+                managed = self.new_name()
+                delta = self.writable_copy(case / "table", self.location(managed) / "delta_0000001_0000001_0000")
                 upgraded = delta.parent, "--ddl", self.file(ddl.replace("TBLPROPERTIES (", INSERT_ONLY[:-1] + ","))
                 self.assertEqual(canonical(json.loads(line)["row"] for line in self.ctl("dump", *upgraded).splitlines()), canonical(rows))
                 self.ctl("check", *upgraded)
+                self.ctl("register", "table", managed, *upgraded)
+                self.assertEqual(self.assert_synced(managed, ALL_LOSSES)["rows"], len(rows))
+                delta = self.writable_copy(delta, self.home / name / delta.name)
                 (delta / "000000_0").write_bytes((delta / "000000_0").read_bytes()[:-1])
-                self.fails("000000_0: truncated", "check", *upgraded)
+                self.fails("000000_0: truncated", "check", delta.parent, *upgraded[1:])
 
                 directory = self.writable_copy(case / "table", self.location(table))
                 self.ctl("register", "table", table, directory, "--ddl", self.file(ddl.replace("CREATE TABLE", "CREATE EXTERNAL TABLE")))
@@ -54,8 +58,6 @@ class Hadoop(FilesTest, SyncTest):
                 self.ctl("sql", f"CREATE TABLE {copy} STORED AS ORC AS SELECT * FROM {table}")
                 self.assert_rows(copy, rows)
                 self.refuses("AS SELECT", table)
-                self.ctl("sql", f"ALTER TABLE {table} SET {INSERT_ONLY[:-1]}, 'EXTERNAL'='FALSE')")
-                self.assertEqual(self.assert_synced(table, ALL_LOSSES)["rows"], len(rows))
 
     def test_every_codec_and_layout(self):
         rows, lines, text, binary = generated(250)

@@ -1,6 +1,7 @@
 """SequenceFile and RCFile that Hive writes with Skep as its metastore. Hive3 needs tests/support/interop/isolated.sh."""
 
 import itertools
+from collections import Counter
 from random import Random
 
 from tests.support.hive.hive_client import Jdbc, Session
@@ -61,16 +62,17 @@ class Hive4(EndpointTest):
             source, columns = self.generated_table(seed)
             for index, stored in enumerate((SEQUENCEFILE, TEXT_RCFILE, "STORED AS RCFILE")):
                 with self.subTest(stored, seed=seed):
-                    table, as_in_hive = self.new_name(), self.create(columns)
-                    self.hive.sql(f"CREATE EXTERNAL TABLE {table} ({columns}) {stored} TBLPROPERTIES ({TIMES})" if (seed + index) % 2 else
-                                  f"CREATE TABLE {table} ({columns}) {stored} TBLPROPERTIES ({TIMES}, {INSERT_ONLY})")
-                    codecs = [None, *self.codecs[seed % 2::2]]
+                    table, as_in_hive = self.new_name(), self.create(columns + ", codec string")
+                    definition = f"TABLE {table} ({columns}) PARTITIONED BY (codec string) {stored} TBLPROPERTIES ({TIMES}"
+                    self.hive.sql(f"CREATE EXTERNAL {definition})" if (seed + index) % 2 else f"CREATE {definition}, {INSERT_ONLY})")
+                    # Hive reads no rows from an RCFile that it has compressed with bzip2.
+                    codecs = [None, *(codec for codec in self.codecs[seed % 2::2] if stored == SEQUENCEFILE or "BZip2" not in codec)]
                     units = itertools.cycle(("RECORD", "BLOCK") if seed % 4 in (0, 3) else ("BLOCK", "RECORD"))
                     for codec in codecs:
-                        self.insert_with(f"INSERT INTO {table} SELECT * FROM {source}", codec, next(units))
+                        self.insert_with(f"INSERT INTO {table} PARTITION (codec = '{codec}') SELECT * FROM {source}", codec, next(units))
                     self.insert_with(f"INSERT INTO {as_in_hive} SELECT * FROM {table}", None, "RECORD")
-                    ours, theirs = (sorted(self.read(name), key=lambda row: row["k"]) for name in (table, as_in_hive))
-                    self.assertEqual((len(ours), len(theirs)), (ROWS * len(codecs),) * 2)
+                    ours, theirs = (sorted(self.read(name), key=lambda row: (row["codec"], row["k"])) for name in (table, as_in_hive))
+                    self.assertEqual([Counter(row["codec"] for row in rows) for rows in (ours, theirs)], [dict.fromkeys(map(str, codecs), ROWS)] * 2)
                     wrong = [(name, a[name], b[name]) for a, b in zip(ours, theirs, strict=True) for name in a if a[name] != b[name]]
                     self.assertFalse(wrong[:5], f"the column, Skep's value and Hive's, of {columns}")
 
