@@ -11,7 +11,6 @@ DDL = "CREATE TABLE t (id int, name string) CLUSTERED BY (id) INTO 1 BUCKETS STO
 def write_events(directory, events, operation=None, **options):
     """An event is (operation, first transaction, row id, transaction, row). Without `operation`, a compactor wrote them."""
     directory.mkdir(parents=True)
-    options |= {"compression_block_size": 4096, "memory_block_size": 4096, "batch_size": 100}  # larger buffers are slow to allocate
     with open(directory / "bucket_00000", "wb") as file, pyorc.Writer(file, EVENT.format(COLUMNS[operation]), **options) as writer:
         writer.writerows((kind, first, 0, number, txn, row)
                          for kind, first, number, txn, row in sorted(events, key=lambda event: (*event[1:3], -event[3])))
@@ -34,7 +33,7 @@ def write_history(table, dice, rows, transactions):
             if is_merged:
                 merged += events
             else:
-                write_events(table / f"delta_{txn:07}_{txn:07}_{statement:04}", events, operation)
+                write_events(table / f"delta_{txn:07}_{txn:07}_{statement:04}", events, operation, compression=pyorc.CompressionKind.NONE)
         if is_merged or dice.random() < 0.9:
             live = after
         else:
