@@ -42,6 +42,20 @@ bool SkipsMostRows(const FileScan::Spec& spec, const ScanPiece& piece) {
 
 }  // namespace
 
+bool FileScan::IsRuledOut(const Spec& spec, const SourceFile& file) {
+  const orc::Tail* const tail = file.tail.get();
+  if (tail == nullptr || !tail->checksum || (!spec.predicate && spec.key_filters.empty()) ||
+      tail->time_defaults.calendar != spec.time_defaults.calendar ||
+      tail->time_defaults.zone != spec.time_defaults.zone ||
+      orc::FileMayMatch(file.tail,
+                        {.predicate = spec.predicate ? &*spec.predicate : nullptr,
+                         .key_filters = &spec.key_filters}))
+    return false;
+  const auto mapping = ColumnMapping::Make(
+      ColumnsOfTail(*tail), spec.table_columns, spec.wanted, file.path, spec.matching);
+  return mapping.ok() && mapping->by_name();
+}
+
 absl::StatusOr<std::unique_ptr<FileScan>> FileScan::Open(const Spec& spec,
                                                          const ScanPiece& piece,
                                                          DeleteSet* deletes,

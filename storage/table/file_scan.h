@@ -49,6 +49,10 @@ class FileScan {
     FileFormat format = FileFormat::kOrc;
   };
 
+  // Whether the verified tail of one of Skep's own files shows that no row passes. That spares a
+  // lookup from opening each delta.
+  static bool IsRuledOut(const Spec& spec, const SourceFile& file);
+
   // `spec` and the sets, which are those of the piece and may be null, must outlive the result.
   // `versions` takes the place of `deletes` in the first layout.
   static absl::StatusOr<std::unique_ptr<FileScan>> Open(const Spec& spec,

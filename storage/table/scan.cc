@@ -362,7 +362,14 @@ absl::Status Scan::StartPiece(const ScanPiece& piece) {
 
 absl::StatusOr<std::unique_ptr<ScanBatch>> Scan::Next() {
   while (file_ != nullptr || next_piece_ < pieces_.size()) {
-    if (file_ == nullptr) SKEP_RETURN_IF_ERROR(StartPiece(pieces_[next_piece_++]));
+    if (file_ == nullptr) {
+      const ScanPiece& piece = pieces_[next_piece_++];
+      if (FileScan::IsRuledOut(spec_, piece.file)) {
+        stats_.stripes_skipped += std::ssize(piece.file.tail->stripes);
+        continue;
+      }
+      SKEP_RETURN_IF_ERROR(StartPiece(piece));
+    }
     LiveRows live;
     SKEP_ASSIGN_OR_RETURN(const DecodedRows* decoded, file_->Next(&live));
     stats_.rows_read += file_->TakeRowsJudged();

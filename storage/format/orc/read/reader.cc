@@ -112,6 +112,12 @@ const ColumnStatistics* At(const std::vector<ColumnStatistics>& statistics, uint
   return column < statistics.size() ? &statistics[column] : nullptr;
 }
 
+bool AnyRowMayMatch(const OpenFile& file, const ReadOptions& options) {
+  const auto of_file = [&](uint32_t column) { return At(file.tail.file_statistics, column); };
+  return !MaySkip(options) ||
+         Ranges(file, StatisticsLevel::kFile, file.tail.rows, of_file).MayMatch(options);
+}
+
 template <class T>
 void Slice(const std::vector<T>& from, int64_t begin, int64_t end, std::vector<T>* to) {
   to->assign(from.begin() + begin, from.begin() + end);
@@ -370,10 +376,7 @@ class FileReader final : public Reader {
       }
     }
     ReadCounters counters;
-    if (MaySkip(options) &&
-        !Ranges(*file_, StatisticsLevel::kFile, tail.rows, [&](uint32_t column) {
-           return At(tail.file_statistics, column);
-         }).MayMatch(options)) {
+    if (!AnyRowMayMatch(*file_, options)) {
       counters.stripes_skipped = static_cast<int64_t>(stripes.size());
       stripes.clear();
     }
@@ -387,6 +390,13 @@ class FileReader final : public Reader {
 };
 
 }  // namespace
+
+bool FileMayMatch(std::shared_ptr<const Tail> tail, const ReadOptions& options) {
+  OpenFile file(std::move(tail));
+  file.nodes = ColumnsOf(file.tail, "").value_or(std::vector<PlanNode>());
+  file.is_acid = HasAcidSchema(file.tail);
+  return AnyRowMayMatch(file, options);
+}
 
 absl::StatusOr<std::unique_ptr<Reader>> OpenReader(std::unique_ptr<fs::RandomAccessFile> file,
                                                    const ReaderOptions& options) {

@@ -175,6 +175,9 @@ class Reader {
   virtual absl::StatusOr<std::unique_ptr<BatchStream>> Read(const ReadOptions& options) = 0;
 };
 
+// False if the statistics of the whole file rule out the predicate or a key filter of `options`.
+bool FileMayMatch(std::shared_ptr<const Tail> tail, const ReadOptions& options);
+
 // Reads and checks the tail. Errors as ReadTail.
 absl::StatusOr<std::unique_ptr<Reader>> OpenReader(std::unique_ptr<fs::RandomAccessFile> file,
                                                    const ReaderOptions& options);
