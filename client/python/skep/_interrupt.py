@@ -1,13 +1,32 @@
 """Ctrl-C during calls that wait in C++."""
 
+import os
 import threading
 from collections.abc import Callable
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
+from queue import SimpleQueue
 from typing import TypeVar
 
 T = TypeVar("T")
 
 _CANCEL_SECONDS = 2  # a lock wait asks the server at least once a second
+
+# The queues of the threads that have nothing to do. A new thread would start with cold allocators, which slows a small statement.
+_idle: list[SimpleQueue[Callable[[], None]]] = []
+os.register_at_fork(after_in_child=_idle.clear)
+
+
+def _serve(jobs: SimpleQueue[Callable[[], None]]) -> None:
+    while True:
+        jobs.get()()
+
+
+def _take_thread() -> SimpleQueue[Callable[[], None]]:
+    if _idle:
+        return _idle.pop()
+    jobs: SimpleQueue[Callable[[], None]] = SimpleQueue()
+    threading.Thread(target=_serve, args=[jobs], name="skep-wait", daemon=True).start()
+    return jobs
 
 
 def interruptible(call: Callable[[], T], cancel: Callable[[], None], *, until_done: bool = False) -> T:
@@ -22,18 +41,19 @@ def interruptible(call: Callable[[], T], cancel: Callable[[], None], *, until_do
 
     def run() -> None:
         try:
-            outcome.set_result(call())
+            if outcome.set_running_or_notify_cancel():
+                outcome.set_result(call())
         except Exception as error:  # noqa: BLE001 - result() raises it in the caller's thread
             outcome.set_exception(error)
+        _idle.append(jobs)
 
-    thread = threading.Thread(target=run, name="skep-wait", daemon=True)
     try:
-        thread.start()
+        jobs = _take_thread()
+        jobs.put(run)
         return outcome.result()
     finally:
         if not outcome.done():
+            has_started = not outcome.cancel()
             cancel()
-            while until_done and thread.is_alive():
-                thread.join(0.05)
+            while has_started and wait([outcome], 0.05 if until_done else _CANCEL_SECONDS).not_done and until_done:
                 cancel()
-            thread.join(_CANCEL_SECONDS)
