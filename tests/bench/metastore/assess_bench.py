@@ -18,6 +18,7 @@ from pathlib import Path
 PARSER = argparse.ArgumentParser(description=__doc__)
 PARSER.add_argument("build_directory", type=Path)
 PARSER.add_argument("--tables", type=int, default=1000)
+PARSER.add_argument("--rounds", type=int, default=5)
 PARSER.add_argument("--promote", action="store_true", help="also compare the estimated pause with a real promotion")
 PARSER.add_argument("--html", type=Path, help="where to leave the last report")
 ARGUMENTS = PARSER.parse_args()
@@ -25,12 +26,12 @@ BUILD = ARGUMENTS.build_directory.resolve()
 os.environ.update(SKEPD=f"{BUILD}/server/daemon/skepd", SKEPCTL=f"{BUILD}/client/cli/skepctl")
 sys.path.append(f"{BUILD}/tests/support/hive")
 
+from hive_types import ttypes as hive
+
 from tests.bench.metastore.many_partitions import add_partitions
 from tests.support.harness import SKEPCTL
 from tests.support.hive.metastore_harness import MetastoreTest
 from tests.support.hive.metastore_servers import connected, running
-
-ROUNDS = 3
 
 
 class Assess(MetastoreTest):
@@ -56,18 +57,19 @@ class Assess(MetastoreTest):
         return seconds, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024, report["metastoreCalls"], report["totals"]["storageCalls"]
 
     def measure(self, name, source, partitions):
-        runs = sorted(self.run_once(source, partitions) for _ in range(ROUNDS))
-        seconds, cpu, peak, to_metastore, to_storage = runs[ROUNDS // 2]
+        runs = sorted(self.run_once(source, partitions) for _ in range(ARGUMENTS.rounds))
+        seconds, cpu, peak, to_metastore, to_storage = runs[len(runs) // 2]
         print(f"{name}, {partitions:,} partitions: {seconds:.1f} s ({runs[0][0]:.1f}-{runs[-1][0]:.1f}), {cpu:.1f} s of CPU, {peak:.0f} MiB; "
               f"for each table {to_metastore / ARGUMENTS.tables:.2f} calls to the metastore and {to_storage / ARGUMENTS.tables:.0f} to storage", flush=True)
         return seconds
 
     def test_sizes(self):
         (delta,) = self.location("d.source").glob("delta_0000001_*")
-        directories, times = [], []
+        directories, times, txn = [], [], self.begin()
         for number in range(ARGUMENTS.tables):
             directories.append(self.define(f"many{number}", partitioned=True))
-            self.write(f"many{number}")
+            self.hms.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(self.db, f"many{number}", [txn]))
+        self.commit(txn)
         for first, last in (1, 10), (11, 100):
             for directory in directories:
                 own = shutil.copytree(delta, self.home / f"{directory.name}_{first}")  # a file can have only so many links

@@ -64,8 +64,8 @@ class Assess(DaemonTest):
         report = self.assess(self.root)
         expected = {"good": [], "due": [], "parquet": ["give-ddl"], "plain": ["give-ddl"], "damaged": ["none", "none"], "stray": ["fix-directory"]}
         self.assertEqual((self.steps, report["totals"]["duePartitions"]), (expected, 1))
-        ddl = self.file("CREATE TABLE parquet (k int) STORED AS PARQUET TBLPROPERTIES ('transactional'='true', 'transactional_properties'='insert_only');"
-                        f"CREATE EXTERNAL TABLE plain (k int); CREATE EXTERNAL TABLE {self.db}.gone (k int)")
+        ddl = self.file("CREATE TABLE parquet (k int) STORED AS PARQUET TBLPROPERTIES ('transactional'='true', 'transactional_properties'='insert_only');\n"
+                        f"CREATE EXTERNAL TABLE plain (k int);\nCREATE EXTERNAL TABLE {self.db}.gone (k int)")
         (command,) = self.assess(self.root, "--ddl", ddl)["commands"]
         self.assertEqual(self.steps, {**expected, "parquet": [], "plain": [], "gone": ["give-ddl"]})
         self.try_ctl(*shlex.split(command)[1:])
