@@ -44,8 +44,16 @@ void Caller::NoteOpened(TxnId txn, Text user) {
   if (reader_ == Reader::kHive) shared_.hive_transactions.Add(txn.value(), user);
 }
 
-bool Caller::AbortAbandoned(int64_t txn) {
+bool Caller::AbortAbandoned(int64_t txn, const TableName& own) {
   if (reader_ == Reader::kHive || txn <= 0) return false;
+  bool is_bare = false;
+  Run([&](state::State& state, state::Now now, state::Unit&) {
+    const absl::StatusOr<state::TxnInfo> info = state.GetTxn(TxnId(txn), now);
+    is_bare = info.ok() && info->open &&
+              std::ranges::count(info->tables, own) == std::ssize(info->tables);
+    return absl::OkStatus();
+  }).IgnoreError();
+  if (!is_bare) return false;
   v1::AbortTransactionsRequest request;
   request.add_txn_ids(txn);
   v1::AbortTransactionsResponse response;

@@ -71,8 +71,9 @@ class Caller {
   }
   void NoteOpened(TxnId txn, Text user);
   // Trino forgets a transaction whose write lock or write id it does not get, but goes on sending
-  // its heartbeats. This aborts it, unless the caller is Hive, and returns whether it has.
-  bool AbortAbandoned(int64_t txn);
+  // its heartbeats. This aborts it, and returns whether it has. It spares one of Hive's, and one
+  // that writes any table but `own`, which none of Trino's does.
+  bool AbortAbandoned(int64_t txn, const TableName& own = {});
   // A lookup of a table that names its catalog, as the library of Hive 3 and 4 does.
   void NoteLookupInCatalog();
   // The last one that this connection has opened, or none.

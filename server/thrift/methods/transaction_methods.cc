@@ -198,7 +198,9 @@ void TransactionMethods::allocate_table_write_ids(hive::AllocateTableWriteIdsRes
     promised->set_txn_id(given.txnIds[0]);
     promised->set_write_id(PlanTable(name, TxnId(given.txnIds[0])).value());
   } else {
-    if (IsRefusal(status) && given.txnIds.size() == 1) caller_.AbortAbandoned(given.txnIds[0]);
+    if (IsRefusal(status) && given.txnIds.size() == 1)
+      caller_.AbortAbandoned(given.txnIds[0],
+                             wire::FromProto(request.table(), "table").value_or(TableName()));
     Check(status);
   }
   for (const auto& allocation : response.allocations()) {

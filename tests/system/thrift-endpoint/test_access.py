@@ -54,7 +54,7 @@ class Roles(EndpointTest):
             ("PERMISSION_DENIED", writer.drop_table, *table.split("."), True),
         )
         for reason, call, *arguments in attempts:
-            with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException), reason):
+            with self.subTest(call.__name__), self.assertRaisesRegex((TApplicationException, hive.MetaException, hive.TxnAbortedException), reason):
                 call(*arguments)
         writer.commit_txn(hive.CommitTxnRequest(txn))
         self.assertIn("audit action=DropTable user=will", (self.home / "log").read_text())

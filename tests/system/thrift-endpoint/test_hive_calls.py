@@ -79,7 +79,7 @@ class HiveCalls(CatalogTest):
     def test_hive_3_is_known_by_its_lookup_after_a_reconnection(self):
         name, planner = self.new_name(), self.connect()
         txn, self.client = self.open(planner), self.connect()
-        self.assertRaisesRegex(Exception, "NO_SUCH_TABLE", self.allocate, txn, name)
+        self.assertRaisesRegex(Exception, "NO_SUCH_TABLE", self.allocate, self.open(self.connect()), name)
         self.assertRaises(hive.NoSuchObjectException, planner.get_table_req, hive.GetTableRequest(*name.split("."), catName="hive"))
         self.assertEqual(self.allocate(txn, name), 1)
         self.commit(txn)

@@ -64,6 +64,7 @@ class WholeCalls(EndpointTest):
         parts = name.split(".")
         txn, ended = self.open(client), self.open(client)
         client.abort_txn(hive.AbortTxnRequest(ended))
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*other.split("."), [txn]))  # or the refused lock would end it
         renamed, twice, locks = self.widened(name), table_of("d.fresh"), lock_request(txn, name, "SHARED_WRITE", "INSERT")
         renamed.tableName = other.split(".")[1]
         twice.sd.cols *= 2
