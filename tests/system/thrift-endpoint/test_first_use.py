@@ -49,10 +49,9 @@ class FirstUse(FaultTest, CatalogTest):
     def first_write_id(self, name):
         client = self.connect()
         txn = self.open(client)
-        try:
-            return client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest("default", name, [txn])).txnToWriteIds[0].writeId
-        finally:
-            client.commit_txn(hive.CommitTxnRequest(txn))
+        (given,) = client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest("default", name, [txn])).txnToWriteIds
+        client.commit_txn(hive.CommitTxnRequest(txn))
+        return given.writeId
 
     def test_a_scan_of_keys_finds_the_next_write_id_in_any_partition(self):
         prefix = self.large_table("shared")
