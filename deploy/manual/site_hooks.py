@@ -16,6 +16,7 @@ from mkdocs.structure.files import File, Files, InclusionLevel
 from mkdocs.structure.pages import Page
 
 INDEX = "docs/README.md"
+INTERNALS = "docs/internals/"
 LINK = re.compile(r"\]\(([^)#:\s]+)[)#]")
 PICTURES = (".png", ".svg")
 
@@ -89,8 +90,9 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     for name in ("site.css", "site.js"):
         site.append(File.generated(config, name, abs_src_path=str(Path(__file__).with_name(name))))
     for name in linked_files(root):
-        # A page of docs/ that the index leaves out fails the build.
-        inclusion = InclusionLevel.INCLUDED if name.startswith("docs/") else InclusionLevel.NOT_IN_NAV
+        # A page of the manual that the index leaves out fails the build.
+        in_manual = name.startswith("docs/") and not name.startswith(INTERNALS)
+        inclusion = InclusionLevel.INCLUDED if in_manual else InclusionLevel.NOT_IN_NAV
         file = File.generated(config, name, abs_src_path=str(root / name), inclusion=inclusion)
         if not name.endswith((".md", *PICTURES)):
             file.dest_uri += ".txt"  # so that a browser shows it
@@ -100,8 +102,10 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     name = page.file.src_uri
-    if name in ("CHANGELOG.md", "docs/rules.md"):  # they mention nearly everything
+    if name in ("CHANGELOG.md", "docs/rules.md", f"{INTERNALS}rules.md"):  # they mention nearly everything
         page.meta["search"] = {"boost": 0.2}
+    elif name.startswith(INTERNALS):
+        page.meta["search"] = {"boost": 0.5}
     elif "/" in name and not name.startswith("docs/"):
         page.meta["search"] = {"exclude": True}
     return "\n".join(with_wide_lists(markdown))
