@@ -221,7 +221,7 @@ class Wheel(RootTest):
         self.root.run("venv/bin/pip", "install", "--cert", f"/{CA_FILE}", pyarrow, "duckdb", "pandas")
         self.root.run("venv/bin/pip", "install", "--no-index", "--find-links", ".", "skep-acid")
         print(python, {one["name"]: one["version"] for one in json.loads(self.root.run("venv/bin/pip", "list", "--format", "json"))})
-        example, *_ = re.findall(r"(?s)```py\n(.*?)```", (SOURCE / "docs/python.md").read_text())
+        example, *_ = re.findall(r"(?s)```python\n(.*?)```", (SOURCE / "docs/python.md").read_text())
         self.root.run("venv/bin/python", "-c", example)
         for form, imports in {"orc": "skep, duckdb, pyarrow.parquet", "parquet": "pyarrow.parquet, duckdb, skep",
                               "avro": "ctypes; ctypes.CDLL('libstdc++.so.6', ctypes.RTLD_GLOBAL); import duckdb, skep, pyarrow.parquet"}.items():

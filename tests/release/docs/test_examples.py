@@ -1,0 +1,114 @@
+"""Runs the examples of the manual's pages about tables, and compares their results with the page.
+
+A page's examples run in order, in an empty directory whose local warehouse `lake` is SKEP_ENDPOINT. A `console` block is a
+transcript, as in transcript.py. A `sql` block is a script for `skepctl sql`, and the `python` blocks of a page are one program.
+What such a block prints must be in a `text` block right after it. A comment on the line before a block changes how it is treated:
+
+    <!-- test: not run, REASON -->   it is left out
+    <!-- test: fails -->             its commands, or its script, must end with an error
+"""
+
+import contextlib
+import io
+import os
+import re
+import tempfile
+import unittest
+import warnings
+from dataclasses import dataclass
+from pathlib import Path
+from unittest import mock
+
+import skep
+from transcript import BLOCK, NOT_COMMANDS, STEP, Shell, matches
+
+from tests.support.paths import ROOT
+
+PAGES = ["tables", "ingest", "export", "sql", "python", "concurrency", "sql-statements", "table-properties", "file-formats"]
+
+
+@dataclass(frozen=True)
+class Example:
+    place: str
+    language: str
+    code: str
+    output: str
+    fails: bool
+
+
+def examples_of(page):
+    text = page.read_text(encoding="utf-8")
+    blocks = list(BLOCK.finditer(text))
+    for block, following in zip(blocks, [*blocks[1:], None], strict=True):
+        mark, language, body = block.groups("")
+        line = text.count("\n", 0, block.start(3))
+        place = f"{page.name}:{line}"
+        if mark.startswith("not run, ") or (language in NOT_COMMANDS and not mark):
+            continue
+        if mark in ("", "fails") and language == "console" and body.startswith("$ "):
+            yield from (Example(place, language, command, output, bool(mark)) for command, _, output in STEP.findall(body))
+        elif (mark, language) in (("", "sql"), ("fails", "sql"), ("", "python")):
+            has_result = following and following[2] == "text" and not text[block.end():following.start()].strip()
+            yield Example(place, language, body, following[3] if has_result else "", bool(mark))
+        else:
+            raise ValueError(f"{place}: make the block console, sql or python, or mark it 'not run' with a reason")
+
+
+@contextlib.contextmanager
+def reader():
+    """Yields a function that runs an example, and returns whether it failed and what it printed."""
+    path = os.pathsep.join([*(str(Path(os.environ[name]).parent) for name in ("SKEPCTL", "SKEPD")), os.environ["PATH"]])
+    with tempfile.TemporaryDirectory(prefix="skep-") as home, contextlib.chdir(home), \
+            mock.patch.dict(os.environ, PATH=path, HOME=home, SKEP_ENDPOINT="./lake"), \
+            skep.open_warehouse("lake"), \
+            contextlib.closing(Shell(Path(home), dict(os.environ))) as shell:  # one daemon then serves all commands
+        variables = {}
+
+        def run(example):
+            if example.language == "python":
+                with contextlib.redirect_stdout(io.StringIO()) as printed, warnings.catch_warnings():
+                    warnings.simplefilter("error", UserWarning)
+                    exec(compile(example.code, example.place, "exec"), variables)  # noqa: S102
+                return False, printed.getvalue()
+            script = f"skepctl sql -f - <<'END_OF_SCRIPT'\n{example.code}END_OF_SCRIPT"
+            code, output = shell.run(script if example.language == "sql" else example.code)
+            return code != 0, output
+
+        yield run
+
+
+class Examples(unittest.TestCase):
+    def follow(self, page):
+        examples = list(examples_of(page))
+        self.assertTrue(any(example.output for example in examples), f"{page} shows no result")
+        with reader() as run:
+            for example in examples:
+                failed, output = run(example)
+                if failed != example.fails or not matches(example.output, output):
+                    self.fail(f"{example.place}:\n{example.code}\nThe page shows:\n{example.output}"
+                              f"It {'failed' if failed else 'succeeded'} and printed:\n{output}")
+
+    def test_the_pages(self):
+        for name in PAGES:
+            with self.subTest(name):
+                self.follow(ROOT / f"docs/{name}.md")
+
+    def test_every_statement_has_an_example(self):
+        source = (ROOT / "client/sql/connection.cc").read_text(encoding="utf-8")
+        first_words = {}  # of each function that runs a statement, so that synonyms need no example
+        for words, function in re.findall(r'\{"([A-Z ]+)", (\w+)[,}]', source):
+            first_words.setdefault(function, words)
+        self.assertIn("SHOW HISTORY", first_words.values())
+        code = "\n".join(example.code for name in PAGES for example in examples_of(ROOT / f"docs/{name}.md"))
+        statements = [*first_words.values(), "SELECT", "INSERT INTO", "INSERT OVERWRITE", "UPDATE", "DELETE", "MERGE"]
+        self.assertEqual([words for words in statements if not re.search(rf"(^|; ){words}\b", code, re.MULTILINE)], [])
+
+    def test_a_wrong_page_fails(self):
+        page = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skep-"))) / "page.md"
+        for wrong, message in (("```sql\nSELECT 1 AS n;\n```\n\n```text\nn\n2\n1 row\n```\n", "succeeded and printed:\nn\n1"),
+                               ("```python\nprint(1)\n```\n\n```text\n2\n```\n", "printed:\n1"),
+                               ("<!-- test: fails -->\n```console\n$ echo a\na\n```\n", "succeeded"),
+                               ("```\nskepctl status\n```\n", "mark it 'not run'")):
+            page.write_text(wrong, encoding="utf-8")
+            with self.subTest(wrong), self.assertRaisesRegex((AssertionError, ValueError), message):
+                self.follow(page)
