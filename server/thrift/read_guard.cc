@@ -15,6 +15,7 @@
 #include "server/state/compaction/compactions.h"
 #include "server/state/files/files.h"
 #include "server/thrift/misread_definitions.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/task_runner.h"
 #include "storage/base/text.h"
@@ -45,6 +46,14 @@ std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& tab
            lock.resource.table.empty() || !owner || owner->is_compaction;
   });
   return locks;
+}
+
+bool ChangesRowsOf(const state::State& state, TxnId txn, const TableName& table) {
+  return std::ranges::any_of(
+      state.Locks({.txn = txn, .limit = INT64_MAX}), [&](const LockRow& lock) {
+        return lock.resource.database == table.database && lock.resource.table == table.table &&
+               (lock.op == WriteOp::kUpdate || lock.op == WriteOp::kDelete);
+      });
 }
 
 // The partitions with an interrupted compaction that the names in `locked` may stand for, if they
@@ -103,16 +112,21 @@ absl::Status ReadGuard::CheckWriteIds(const WriteIdSnapshot& write_ids) {
   const TableName& table = write_ids.table;
   Scan scan;
   std::set<TxnId> readers;
+  bool only_changes = false;
   SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     std::set<std::string> partitions;
     for (const LockRow& lock : ReadLocksOn(state, table)) {
       partitions.insert(lock.resource.partition);
       readers.insert(lock.txn);
     }
+    const auto changes = [&](TxnId txn) { return ChangesRowsOf(state, txn, table); };
+    only_changes = !readers.empty() && std::ranges::all_of(readers, changes);
     return Resolve(state, table, partitions, scan);
   }));
   SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
   scan.write_ids = write_ids;
+  // A write may have committed since the lock was checked.
+  if (only_changes) SKEP_RETURN_IF_ERROR(CheckTrinoCanDelete(scan));
   SKEP_RETURN_IF_ERROR(Check(std::move(scan)));
   return backend_.Run([&](state::State& state, state::Now, state::Unit&) {
     std::erase_if(sent_, [&](const auto& entry) { return !state.OwnerOf(entry.first.first); });
@@ -128,7 +142,9 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
                                   Reader reader) {
   Scan scan{.reader = reader};
   std::shared_ptr<const WriteIdSnapshot> sent;
+  bool changes_rows = false;
   SKEP_RETURN_IF_ERROR(backend_.Run([&](state::State& state, state::Now, state::Unit&) {
+    changes_rows = ChangesRowsOf(state, txn, table);
     if (const auto found = sent_.find({txn, table}); found != sent_.end()) sent = found->second;
     Resolve(state, table, partitions, scan).IgnoreError();  // any name can be locked
     return absl::OkStatus();
@@ -136,11 +152,36 @@ absl::Status ReadGuard::CheckLock(TxnId txn,
   SKEP_RETURN_IF_ERROR(CheckUpgraded(scan.now.table, "let an engine read"));
   if (reader == Reader::kHive) return Check(std::move(scan));
   SKEP_RETURN_IF_ERROR(CheckTrinoReadsDefinition(scan.now.table));
+  if (changes_rows) SKEP_RETURN_IF_ERROR(CheckTrinoCanDelete(scan));
   // The remembered list may have gone to another query, or be lost in a restart.
   SKEP_RETURN_IF_ERROR(Check(scan));
   if (sent == nullptr || sent->ids == scan.write_ids.ids) return absl::OkStatus();
   scan.write_ids = *sent;
   return Check(std::move(scan));
+}
+
+absl::Status ReadGuard::CheckTrinoCanDelete(const Scan& scan) {
+  const TableRow& table = scan.now.table;
+  if (!HasRowIds(table.kind) || table.schema.bucketing.bucketed()) return absl::OkStatus();
+  WriteIdSnapshot ids = scan.write_ids;
+  const acid::Visibility visibility = duties::VisibilityOf(table, scan.now.txns);
+  const auto check = [&](size_t i) -> absl::Status {
+    const std::string& partition = scan.partitions[i].partition;
+    const std::string dir = PartitionDirectory(table.location, partition);
+    SKEP_ASSIGN_OR_RETURN(const std::string file,
+                          table::FindFileOfOtherBucket(fs_, dir, scan.write_ids, visibility));
+    if (file.empty()) return absl::OkStatus();
+    return MakeError(
+        ErrorReason::kOperationNotAllowed,
+        fmt::format("Trino cannot change the rows of {0}: it would lose the deletes for {1}; use "
+                    "`skepctl sql`, or first run `skepctl compact {2} --type rebalance --buckets 1 "
+                    "--wait`",
+                    ObjectName(table.name, partition),
+                    Printable(file),
+                    ShellWord(table.name, partition)),
+        {{"table", table.name.ToString()}, {"operation", "write"}});
+  };
+  return ParallelFor(fs::RequestLimit(table.location), scan.partitions.size(), check);
 }
 
 absl::Status ReadGuard::CheckGranted(LockId lock) {

@@ -56,6 +56,8 @@ class ReadGuard {
                               const std::set<std::string>& partitions,
                               Scan& scan);
   absl::Status Check(Scan scan);
+  // Before the scan of a statement that updates or deletes.
+  absl::Status CheckTrinoCanDelete(const Scan& scan);
   void NotePassed(const Scan& scan, const std::string& partition, MonoTime began);
   // Also queues the compaction, if it can run now.
   absl::Status Refuse(const TableRow& table,

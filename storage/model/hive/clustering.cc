@@ -32,11 +32,10 @@ absl::Status CheckSortColumnsExist(const TableRow& table) {
 
 absl::StatusOr<std::optional<int64_t>> TargetFileSizeOf(const Properties& properties) {
   constexpr int64_t kLeastBytes = 64 << 10;
-  constexpr int64_t kDefaultBytes = 512 << 20;
   const std::string text = PropertyIgnoreCase(properties, kTargetFileSizeProperty);
   if (text.empty()) {
     if (PropertyIgnoreCase(properties, kClusterByProperty).empty()) return std::nullopt;
-    return kDefaultBytes;
+    return INT64_MAX;
   }
   const std::optional<int64_t> bytes = ParseByteSize(TrimBlanks(text));
   if (bytes >= kLeastBytes) return bytes;

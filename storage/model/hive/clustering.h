@@ -15,8 +15,8 @@ namespace skep {
 inline constexpr char kClusterByProperty[] = "skep.cluster.by";  // as ParseRowOrder reads it
 inline constexpr char kTargetFileSizeProperty[] = "skep.target.file.size";
 
-// In bytes, for the files of a rebalance. Unset if the table has neither property.
-// Errors: kInvalidRequest.
+// In bytes, for the files of a rebalance. A clustered table that gives none gets a single file, in
+// which Trino can change rows. Unset if the table has neither property. Errors: kInvalidRequest.
 absl::StatusOr<std::optional<int64_t>> TargetFileSizeOf(const Properties& properties);
 
 // Errors: kNotSupported, saying why the table's rows cannot be put in another order.

@@ -12,6 +12,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/fs/location.h"
+#include "storage/table/record/recorded_files.h"
+#include "storage/table/sources.h"
 
 namespace skep::table {
 namespace {
@@ -145,6 +147,23 @@ absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,
     return TrinoMisread{std::move(cause), open <= listed.name.max_write_id ? open : 0};
   }
   return std::nullopt;
+}
+
+absl::StatusOr<std::string> FindFileOfOtherBucket(fs::FileSystem& fs,
+                                                  const std::string& dir,
+                                                  const WriteIdSnapshot& write_ids,
+                                                  const acid::Visibility& visibility) {
+  const absl::StatusOr<acid::Listing> listing = ListDirectory(fs, dir);
+  if (absl::IsNotFound(listing.status())) return std::string();
+  SKEP_RETURN_IF_ERROR(listing.status());
+  SKEP_ASSIGN_OR_RETURN(const acid::Selection selection,
+                        acid::SelectDirectories(*listing, write_ids, visibility));
+  SKEP_ASSIGN_OR_RETURN(const FileSizes files,
+                        ListDataFiles(fs, dir, selection, TableKind::kFullAcid));
+  for (const auto& [path, size] : files) {
+    if (size > 0 && acid::ParseFileName(fs::BaseName(path)).bucket > 0) return path;
+  }
+  return std::string();
 }
 
 }  // namespace skep::table

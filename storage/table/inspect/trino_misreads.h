@@ -36,4 +36,11 @@ absl::StatusOr<std::optional<TrinoMisread>> FindTrinoMisread(fs::FileSystem& fs,
                                                              const WriteIdSnapshot& write_ids,
                                                              const acid::Visibility& visibility);
 
+// In a table without buckets, Trino writes all deletes to bucket_00000, where no reader looks for
+// those of other files. Returns the first such file that `write_ids` see in `dir`, or nothing.
+absl::StatusOr<std::string> FindFileOfOtherBucket(fs::FileSystem& fs,
+                                                  const std::string& dir,
+                                                  const WriteIdSnapshot& write_ids,
+                                                  const acid::Visibility& visibility);
+
 }  // namespace skep::table

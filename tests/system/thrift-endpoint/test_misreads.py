@@ -1,6 +1,7 @@
 """The endpoint refuses what Trino would misread, and has it compacted."""
 
 import json
+import shlex
 import shutil
 import sqlite3
 import time
@@ -72,6 +73,31 @@ class Reads(LayoutTest, ReadTest):
         wait_for(lambda: not self.refusal(table), "the compaction")
         self.assertEqual([entry["partition"] for entry in self.compactions(table)], ["p=1"])
         self.assert_rows(table, REPAIRED)
+
+    def test_rows_outside_the_first_file_are_read_but_not_changed(self):
+        def scan(table, partition, operation):
+            txn, read = self.open(self.client), lock_request(0, table)
+            read.txnid, read.component[0].partitionname = txn, partition
+            try:
+                self.client.lock(lock_request(txn, table, operation=operation))
+                self.client.lock(read)
+                return self.refusal(table)
+            except TApplicationException as error:
+                return error.message
+            finally:
+                self.client.abort_txn(hive.AbortTxnRequest(txn))
+
+        table = self.create("k int", "--partitioned-by", "p int")
+        bucketed = self.create("k int", "--partitioned-by", "p int", "--clustered-by", "k", "--buckets", "2")
+        for one in (table, bucketed):
+            self.insert(one, [{"k": k, "p": k // 10} for k in range(20)])
+        self.compact(f"{table}/p=1", "rebalance", "--buckets", "2")
+        for harmless in ((table, "p=0", "UPDATE"), (table, "p=1", "INSERT"), (table, "p=1", "SELECT"), (bucketed, "p=1", "DELETE")):
+            self.assertEqual(scan(*harmless), "", harmless)
+        advice = scan(table, "p=1", "DELETE")
+        self.assertIn("would lose the deletes for base_0000002/bucket_00001", advice)
+        self.ctl(*shlex.split(advice.split("`")[-2])[1:])
+        self.assertEqual(scan(table, "p=1", "DELETE"), "")
 
     def test_avro_fields_with_capitals_are_refused(self):
         self.assertIn("`who`", self.refusal(self.create("who struct<firstName:string>", "--format", "avro")))
