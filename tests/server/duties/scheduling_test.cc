@@ -1,4 +1,4 @@
-// When and by whom compactions run: pools, blocking, retries, abort rules, cancel and rebalance.
+// When and by whom compactions run: pools, blocking, retries, abort rules and cancel.
 
 #include <chrono>
 #include <filesystem>
@@ -194,33 +194,6 @@ TEST_F(SchedulingTest, AnInstalledHive3OutputStaysAndOlderReadersKeepTheirRows) 
   EXPECT_THAT(world_.Names("t"), ElementsAre("base_0000005"));
 }
 
-TEST_F(SchedulingTest, ARebalanceWaitsForWritersAndConflictsWithOlderUpdates) {
-  const TxnId writer = world_.Open();
-  const TxnId updater = world_.Open();
-  world_.Allocate(writer, "t");
-  ASSERT_THAT(Request({.type = CompactionType::kRebalance, .buckets = 2}), IsOk());
-  Work({});
-  EXPECT_EQ(Newest().state, CompactionState::kInitiated);
-  world_.Abort(writer);
-  Work({});
-  EXPECT_EQ(Newest().state, CompactionState::kReadyForCleaning);
-  EXPECT_THAT(world_.Rows(world_.Open(), "t"), SizeIs(4));
-  world_.Allocate(updater, "t");
-  EXPECT_THAT(world_.Commit(updater, "t", "", WriteOp::kDelete),
-              HasReason(ErrorReason::kWriteConflict));
-}
-
-TEST_F(SchedulingTest, ARebalanceLosesToAnUpdateThatTookNoLock) {
-  ASSERT_THAT(Request({.type = CompactionType::kRebalance, .buckets = 2}), IsOk());
-  WorkAndBeforePublishing([&] {
-    const TxnId txn = world_.Open();
-    world_.Allocate(txn, "t");
-    EXPECT_THAT(world_.Commit(txn, "t", "", WriteOp::kDelete), IsOk());
-  });
-  EXPECT_EQ(Newest().state, CompactionState::kFailed);
-  EXPECT_THAT(world_.Names("t"), SizeIs(4));
-}
-
 TEST_F(SchedulingTest, WritesBehindAnOpenOneAreNotNothingToDo) {
   world_.CreateTable("u");
   world_.Allocate(world_.Open(), "u");
@@ -238,9 +211,6 @@ TEST_F(SchedulingTest, RefusesImpossibleRebalances) {
   EXPECT_THAT(Request({.buckets = 2}), HasReason(ErrorReason::kInvalidRequest));
   EXPECT_THAT(Request({.type = CompactionType::kRebalance, .buckets = 4097}),
               HasReason(ErrorReason::kInvalidRequest));
-  SetProperty("skep.compaction.naming", "hive3");
-  EXPECT_THAT(Request({.type = CompactionType::kRebalance}),
-              HasReason(ErrorReason::kOperationNotAllowed));
 }
 
 TEST_F(SchedulingTest, NothingIsCompactedOnTopOfAMissedDelta) {

@@ -213,7 +213,7 @@ class Cluster:
             "txn.timeout": f"{LEASE:.0f}s", "txn.reaper-interval": "1s",
             "initiator.interval": "300ms", "compactor.delta-num-threshold": 4, "compactor.delta-pct-threshold": 6,
             "compactor.workers": 1, "compactor.threads": 1, "compactor.worker-lease": f"{WORKER_LEASE:.0f}s",
-            "compactor.failed-threshold": 1000, "compactor.pool-timeout": "1s",
+            "compactor.failed-threshold": 1000, "compactor.pool-timeout": "1s", "compactor.cluster-after": "100ms",
             "cleaner.interval": "100ms", "cleaner.retry-base": "1s", "cleaner.trash-retention": "0s",
         }
 

@@ -86,12 +86,10 @@ class Replica:
         return True
 
     def audit(self, current: Round) -> None:
-        """Nobody may write meanwhile. Only `parted` has row ids that no rebalance changes."""
+        """Nobody may write meanwhile. A sort may still change the row ids, which the next replication follows."""
         def has_same_row_ids() -> bool:
             reads = (site.try_ctl("read", "default.parted", "--row-ids", "-o", "csv") for site in (self.source, self.cluster))
             (source, source_rows), (copy, copy_rows) = ((done.returncode, sorted(done.stdout.splitlines())) for done in reads)
-            if source == copy == 0 and source_rows != copy_rows:
-                raise Violation(f"the replica has the rows {copy_rows} instead of {source_rows}")
-            return source == copy == 0
+            return source == copy == 0 and source_rows == copy_rows
 
         wait_for(lambda: self.replicate(current) and self.seen.keys() == set(TABLES) and has_same_row_ids(), "a replication")

@@ -297,6 +297,6 @@ class Client:
 
     def compact(self) -> None:
         table = self.random.choice(TABLES)
-        kind = self.random.choice(["minor", "major", "rebalance"] if table == "flat" else ["minor", "major"])
+        kind = self.random.choice(["minor", "major", "rebalance"] if table in ("flat", "parted") else ["minor", "major"])
         buckets = ["--buckets", str(self.random.randint(1, 3))] if kind == "rebalance" else []
         self.cluster.try_ctl("compact", f"default.{table}", "--type", kind, *buckets)

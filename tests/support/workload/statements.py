@@ -122,6 +122,8 @@ class Generator:
             layout = "(k BIGINT, v INT) PARTITIONED BY (p INT) STORED AS " + choice(
                 ["ORC", "PARQUET", "AVRO", "TEXTFILE"])
             properties["transactional_properties"] = "insert_only"
+        if "transactional_properties" not in properties and "BUCKETS" not in layout:
+            properties["skep.cluster.by"] = choice(["k", "zorder(k, v)"])
         if self.random.random() < 0.2:
             properties["skep.compaction.naming"] = "hive3"
         if self.random.random() < 0.8:

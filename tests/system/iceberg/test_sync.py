@@ -74,7 +74,7 @@ class Sync(SyncTest):
         table = self.numbers(30)
         self.insert(table, [{"k": k} for k in range(100, 200)])
         self.assert_synced(table)
-        # The rebalance gives the first 100 of the 130 rows the ids that the second insert had.
+        # The rebalance gives every row a new id.
         self.compact(table, "rebalance")
         self.ctl("sql", f"DELETE FROM {table} WHERE k >= 170")
         self.assertEqual(self.changes(table), (100, 130, 1))

@@ -281,33 +281,43 @@ class RestoreTest(RestoreCase):
         wait_for(lambda: len(self.directories()) == 1, "the cleaner")
         self.assertEqual(self.ids(), [2, 3])
 
-    def test_rebalance_before_a_delete_is_asked_about(self):
+    def test_a_rebalance_is_asked_about_until_its_inputs_are_gone(self):
+        self.sql("CREATE TABLE t (k int) TBLPROPERTIES ('NO_CLEANUP'='true'); INSERT INTO t VALUES (1), (2); INSERT INTO t VALUES (3);"
+                 "CREATE TABLE cleaned AS SELECT 1 AS k")
+        backup = self.backup()
+        self.compact(f"{self.database}.cleaned", "rebalance")
+        self.ctl("compact", f"{self.database}.t", "--type", "rebalance", "--wait")
+        self.sql("DELETE FROM t WHERE k = 2")
+        self.lose_store()
+        question = self.refusal(backup, "--committed", "all")
+        self.assertIn(f"{self.database}.t=3 (warning: an overwrite, truncate or dropped partition, or a rebalance)", question)
+        self.assertNotIn("cleaned", question)
+        self.restore(backup, "--committed", "all", "--committed", f"{self.database}.t=3")
+        self.accept()
+        self.assertEqual((self.ids(), self.ids("cleaned")), ([1, 3], [1]))
+
+    def test_the_rebalance_of_an_earlier_release_before_a_delete_is_asked_about(self):
         for committed, marked in itertools.product((True, False), repeat=2):
             name = f"t{int(committed)}{int(marked)}"
             table = f"{self.database}.{name}"
             self.sql(f"CREATE TABLE {name} (k int) TBLPROPERTIES ('NO_CLEANUP'='true');"
-                     f"INSERT INTO {name} VALUES (1), (2); INSERT INTO {name} VALUES (3), (4)")
+                     f"INSERT INTO {name} VALUES (0), (1), (2), (3); UPDATE {name} SET k = k + 1")
             backup = self.backup()
-            self.ctl("compact", table, "--type", "rebalance", "--wait")
+            # Such a base has the name of a major compaction's, and all its rows have the last write id.
+            self.ctl("compact", table, "--type", "major", "--wait")
             (output,) = self.directory(name).glob("base_*")
-            if not marked:  # as release 0.2.0 wrote it
-                (output / "_skep_rebalance").unlink()
+            if marked:
+                (output / "_skep_rebalance").touch()
+            else:  # as release 0.2.0 wrote it
                 (output / "_skep_outputs").unlink()
-            if not committed:  # as if the worker had died before the commit
-                output.rename(self.home / "output")
-                self.lose_store()
-                self.restore(backup)
             self.sql(f"DELETE FROM {name} WHERE k = 2")
             self.lose_store()
-            if not committed:
-                (self.home / "output").rename(output)
             answer = f"{table}=v{int(output.name.split('_v')[1])}"
             self.assertIn(answer, self.refusal(backup, "--committed", "all"))
             self.assertIn("not a rebalance in doubt", self.refusal(backup, "--committed", answer + "0"))
             self.assertIn("choose one", self.refusal(backup, "--committed", answer, "--aborted", answer))
-            self.restore(backup, "--committed", "all", "--aborted" if committed else "--committed", answer)
-            self.assertNotEqual(self.try_sql(f"SELECT k FROM {name} ORDER BY k", "-o", "hive").stdout, "1\n3\n4\n")
-            self.restore(backup, "--committed" if committed else "--aborted", answer)
+            self.restore(backup, "--committed", "all", "--committed" if committed else "--aborted", answer)
+            self.assertEqual(output.name in self.ctl("sql", f"SELECT INPUT__FILE__NAME FROM {table}"), committed)
             self.accept()
             self.assertEqual(self.ids(name), [1, 3, 4])
 

@@ -149,6 +149,8 @@ class Table:
         can_rebalance = self.is_acid and not self.is_bucketed and not self.has_hive3_names
         kind = self.random.choice(["minor", "major", "rebalance"][:2 + can_rebalance])
         before = set(self.model.live_files())
+        for _ in self.partitions if kind == "rebalance" else ():
+            self.model.begin([])
         self.ctl("compact", self.name, "--wait", "--type", kind, *(["--buckets", "2"] if kind == "rebalance" else []))
         if self.inputs_are != "in place":
             self.await_cleaner()

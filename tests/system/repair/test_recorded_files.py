@@ -271,13 +271,13 @@ class DamageTest(FilesCase):
         self.fails("hit other rows", "accept-files", table, "--yes")
 
     def test_a_base_without_markers_is_known_as_a_rebalance_by_its_rows(self):
-        for kind, clause, options in (("major", "CLUSTERED BY (k) INTO 2 BUCKETS", []), ("rebalance", "", ["--buckets", "2"])):
-            self.sql(f"CREATE TABLE {kind} (k int) {clause} TBLPROPERTIES ('NO_CLEANUP'='true');"
-                     f"INSERT INTO {kind} VALUES (1), (2), (3), (4); INSERT INTO {kind} VALUES (5), (6), (7), (8)")
-            self.ctl("compact", f"{self.database}.{kind}", "--type", kind, "--wait", *options)
+        # A rebalance of release 0.2.0 gave all rows the last write id.
+        for kind, last in (("major", ""), ("rebalance", "UPDATE rebalance SET v = 1")):
+            self.sql(f"CREATE TABLE {kind} (k int, v int) CLUSTERED BY (k) INTO 2 BUCKETS TBLPROPERTIES ('NO_CLEANUP'='true');"
+                     f"INSERT INTO {kind} (k) VALUES (1), (2), (3), (4); INSERT INTO {kind} (k) VALUES (5), (6), (7), (8); {last}")
+            self.ctl("compact", f"{self.database}.{kind}", "--type", "major", "--wait")
             base = self.one(kind, "base_*")
-            for marker in ("_skep_outputs", "_skep_rebalance"):  # as release 0.2.0 wrote it
-                (base / marker).unlink(missing_ok=True)
+            (base / "_skep_outputs").unlink()
             (base / "bucket_00001").unlink()
             advice = self.select_fails("is missing", kind)
             accepted = self.try_ctl("accept-files", f"{self.database}.{kind}", "--yes")

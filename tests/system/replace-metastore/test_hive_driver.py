@@ -149,6 +149,17 @@ class Concurrency(TablesTest):
         self.assertIn("succeeded", self.ctl("show", "compactions", table))
         self.assert_both_read(table, [[k, 10, k % 2] for k in range(1, 5)])
 
+    def test_hive_reads_and_changes_a_clustered_table(self):
+        table = self.new_table()
+        rows = [[k, k * 7 % 50] for k in range(50)]
+        self.insert(table, [{"k": k, "v": v} for k, v in rows], "--commit-every=20")
+        self.ctl("sql", f"BEGIN; INSERT OVERWRITE TABLE {table} VALUES (0, 0); ROLLBACK")
+        self.assert_both_read(table, rows)
+        self.compact(table, "rebalance", "--buckets", "3", "--order-by", "zorder(k, v)")
+        self.assert_both_read(table, rows)
+        self.sql(f"DELETE FROM {table} WHERE v % 2 = 1")
+        self.assert_both_read(table, [row for row in rows if row[1] % 2 == 0])
+
 
 class ConcurrencyWithoutTrino(Concurrency):
     daemon_options = ("--thrift.serve-trino", "false")

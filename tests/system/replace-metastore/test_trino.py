@@ -3,12 +3,13 @@
 import itertools
 import os
 import shutil
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from hive_types import ttypes as hive
 
-from tests.support.harness import DaemonTest, wait_for
+from tests.support.harness import SKEPCTL, DaemonTest, wait_for
 from tests.support.hive.java_client import run_transactions
 from tests.support.hive.layouts import LayoutTest
 from tests.support.hive.metastore_servers import running
@@ -132,6 +133,50 @@ class TrinoCases(EndpointTest):
             self.assert_both_read(table, [])
             self.sql(f"INSERT INTO {table} VALUES (3, 0, 'a')")
             self.assert_both_read(table, [[3, 0, "a"]])
+
+    def test_it_reads_beside_an_open_overwrite_of_deltas(self):
+        for options in ("", ", bucketed_by = ARRAY['k'], bucket_count = 2", ", partitioned_by = ARRAY['p']"):
+            table = self.new_table(options)
+            self.sql(f"INSERT INTO {table} VALUES (1, 0, 'a'), (2, 0, 'a')")
+            with subprocess.Popen([SKEPCTL, "sql", "-q", "-o", "csv", "--no-headers"], env=self.env, text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as writer:
+                print(f"BEGIN; INSERT OVERWRITE TABLE {table} VALUES (3, 0, 'a'); SELECT 'written';", file=writer.stdin, flush=True)
+                self.assertEqual(writer.stdout.readline(), "written\n")
+                self.assert_both_read(table, [[1, 0, "a"], [2, 0, "a"]])
+                writer.communicate("COMMIT;")
+            self.assert_both_read(table, [[3, 0, "a"]])
+
+    def test_every_answer_is_right_while_the_table_is_clustered(self):
+        count, table, finished = 60_000, self.new_table(), threading.Event()
+        rows = [{"k": k, "v": k * 7919 % count, "p": "ab"[k % 2]} for k in range(count)]
+        self.insert(table, rows, "--commit-every", count // 3)
+        self.ctl("set", "properties", table, "skep.cluster.by=zorder(k, v)")
+
+        def read(query, answer):
+            for queries in itertools.count(1):
+                self.assertEqual(self.sql(query), answer)
+                if finished.is_set():
+                    return queries
+
+        # Each update changes rows that these queries see, but not the answers.
+        queries = {f"SELECT count(*), count(DISTINCT k), sum(abs(v)) FROM {table}": [[count, count, count * (count - 1) // 2]],
+                   f"SELECT abs(v) FROM {table} WHERE k BETWEEN 500 AND 509 ORDER BY k": [[row["v"]] for row in rows[500:510]]}
+        with ThreadPoolExecutor(3) as pool:
+            readers = [pool.submit(read, *one) for one in queries.items()]
+            try:
+                for step in range(2):
+                    sort = pool.submit(self.ctl, "compact", table, "--type", "rebalance", "--wait")
+                    self.sql(f"UPDATE {table} SET v = -v WHERE k % 100 = {step}")
+                    sort.result()
+                self.compact(table, "rebalance", "--file-size", "64KiB")
+            finally:
+                finished.set()
+            self.assertGreater(sum(reader.result() for reader in readers), 4)
+        self.assertGreater(self.sql(f'SELECT count(DISTINCT "$path") FROM {table}')[0][0], 2)
+        with self.assertRaisesRegex(TrinoError, "would lose the deletes"):
+            self.sql(f"DELETE FROM {table} WHERE v <= 0")
+        self.ctl("sql", f"DELETE FROM {table} WHERE v <= 0")
+        self.assertEqual(self.sql(f"SELECT count(*) FROM {table}"), [[count - count // 50]])
 
     def test_concurrent_updates_lose_no_row_while_skep_compacts_and_cleans(self):
         table = self.new_table()

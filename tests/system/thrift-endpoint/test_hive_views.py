@@ -84,6 +84,7 @@ class HiveViews(CatalogTest):
     def test_only_inserts_allow_an_incremental_rebuild(self):
         for statement, wanted in (("INSERT INTO {} VALUES (3, 1)", INCREMENTAL), ("DELETE FROM {} WHERE k = 3", FULL),
                                   ("ALTER TABLE {} DROP PARTITION (p = 2)", FULL), ("ALTER TABLE {} EXECUTE ROLLBACK(1)", FULL),
+                                  ("ALTER TABLE {} COMPACT 'rebalance' AND WAIT", FULL),
                                   ("TRUNCATE TABLE {}", FULL), ("INSERT INTO {} VALUES (4, 1)", INCREMENTAL)):
             self.rebuild()
             self.ctl("sql", statement.format(self.source))

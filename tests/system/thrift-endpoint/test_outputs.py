@@ -21,7 +21,54 @@ class OnAFilesystem(EndpointTest):
         self.ctl("sql", f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
         self.compact(table, "minor")
         self.assertEqual(self.data_files(self.location(table)), ["delta_0000001_0000002/bucket_00000"])
-        self.fails("thrift.serve_trino", "compact", table, "--type", "rebalance")
+        self.compact(table, "rebalance")
+        self.assertEqual(self.data_files(self.location(table)), ["base_0000003/bucket_00000"])
+
+    def test_a_first_base_that_a_query_cannot_see_follows_an_empty_one(self):
+        client = self.connect()
+        for statement in ("INSERT OVERWRITE TABLE {} VALUES (3)", "ALTER TABLE {} COMPACT 'rebalance' AND WAIT",
+                          "INSERT INTO {0} VALUES (3); ALTER TABLE {0} COMPACT 'major' AND WAIT"):
+            table = self.create("k int")
+            self.insert(table, [{"k": 1}, {"k": 2}], "--commit-every", 1)
+            txn = self.open(client)
+            client.lock(lock_request(txn, table))
+            self.ctl("sql", statement.format(table))
+            self.assertIn("base_00000000/000000_0", self.data_files(self.location(table)), statement)
+            self.assertEqual(self.ctl("check", self.location(table)).split(": ")[-1], "0 problems\n")
+            client.commit_txn(hive.CommitTxnRequest(txn))
+            self.compact(table, "major")
+            self.assertEqual(self.data_files(self.location(table)), ["base_0000003/bucket_00000"])
+
+    def test_a_query_gets_the_empty_base_beside_the_overwrite_of_an_engine(self):
+        client, table = self.connect(), self.create("k int")
+        self.insert(table, [{"k": 1}])
+        txn = self.open(client)
+        client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+        shutil.copytree(self.location(table) / "delta_0000001_0000001_0000", self.location(table) / "base_0000002")
+        client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+        client.abort_txn(hive.AbortTxnRequest(txn))
+        self.assertIn("base_00000000/000000_0", self.data_files(self.location(table)))
+        self.assert_rows(table, [{"k": 1}])
+
+    def test_original_files_are_compacted_first_and_never_hidden(self):
+        client = self.connect()
+        for rebalances in (False, True):
+            table = self.new_name()
+            self.ctl("sql", f"CREATE DATABASE IF NOT EXISTS d; CREATE EXTERNAL TABLE {table} (k int) STORED AS ORC;"
+                            f"INSERT INTO {table} VALUES (2), (1);"
+                            f"ALTER TABLE {table} SET TBLPROPERTIES ('EXTERNAL'='FALSE', 'transactional'='true')")
+            if rebalances:
+                self.compact(table, "rebalance", "--order-by", "k")
+                self.assertIn("gives Trino a base", self.ctl("show", "compactions", table, "--json"))
+                self.assertEqual(self.read(table), [{"k": 1}, {"k": 2}])
+                continue
+            txn = self.open(client)
+            client.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(*table.split("."), [txn]))
+            (self.location(table) / "base_0000001").mkdir()
+            with self.assertRaisesRegex(hive.MetaException, "after write id 1 has ended"):
+                client.get_valid_write_ids(hive.GetValidWriteIdsRequest([table]))
+            client.abort_txn(hive.AbortTxnRequest(txn))
+            self.assertFalse((self.location(table) / "base_00000000").exists())
 
     def test_no_delta_mixes_writes_that_an_open_query_sees_with_later_ones(self):
         client, table = self.connect(), self.create("k int")
@@ -101,6 +148,12 @@ class OnS3(RemoteTest, EndpointTest):
         self.assertRegex(base, r"^base_0000002_v\d+$")
         self.assertEqual(self.entries(table, "/" + base), ["_orc_acid_version", "_skep_inputs", "_skep_outputs", "bucket_00000"])
         self.assertEqual(self.keys(table), [1, 2])
+
+    def test_a_rebalance_writes_several_files_in_place(self):
+        table = self.table_with(1, 2, 3)
+        self.compact(table, "rebalance", "--buckets", "2", "--order-by", "k DESC")
+        self.assertEqual(self.entries(table), [".skep-trash", "base_0000004"])
+        self.assertEqual(self.read(table), [{"k": k} for k in (3, 2, 1)])
 
 
 class SeveralFilesOnS3(FaultTest, EndpointTest):
@@ -206,11 +259,11 @@ class SeveralFilesOnS3(FaultTest, EndpointTest):
 class WithoutTrino(EndpointTest):
     daemon_options = ("--thrift.serve-trino", "false")
 
-    def test_a_rebalance_works_and_only_hive_reads(self):
+    def test_outputs_have_hive4_names_and_only_hive_reads(self):
         client, table = self.connect(), self.create("k int")
         self.ctl("sql", f"INSERT INTO {table} VALUES (1); INSERT INTO {table} VALUES (2)")
-        self.compact(table, "rebalance", "--buckets", "2")
-        self.assertRegex(self.data_files(self.location(table))[-1], r"base_\d+_v\d+/bucket_00001")
+        self.compact(table, "major")
+        self.assertRegex(self.data_files(self.location(table))[-1], r"base_\d+_v\d+/bucket_00000")
         request = hive.GetValidWriteIdsRequest([table])
         with self.assertRaisesRegex(hive.MetaException, "set thrift.serve_trino = true"):
             client.get_valid_write_ids(request)

@@ -4,7 +4,7 @@ from tests.support.harness import KINDS, DaemonTest
 
 
 class Writer(DaemonTest):
-    """A daemon without the Thrift endpoint, which would forbid a rebalance and a stream's batches."""
+    """A daemon without the Thrift endpoint, which would forbid a stream's batches."""
 
     def history(self, table, dice):
         """Yields the name of each step, the table's name, and the keys of the rows that it has then."""
