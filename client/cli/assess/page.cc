@@ -33,7 +33,7 @@ dd[class] { font-size: 2em; color: var(--tone) } b { color: var(--tone); white-s
 .wide { overflow-x: auto } table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; vertical-align: top; padding: .3em 1em .3em 0; border-bottom: 1px solid #8884 }
 td { min-width: 6em } td:first-child { min-width: 11em } td p { margin: 0 0 .3em; min-width: 16em }
-td[data-key], th.number { text-align: right; white-space: nowrap; min-width: 0 }
+td[data-key], th.number { text-align: right; min-width: 0 } td[data-key] { white-space: nowrap }
 th button { all: unset; cursor: pointer; overflow-wrap: normal } th button:focus-visible { outline: auto }
 [aria-sort=ascending] button::after { content: " ▲" } [aria-sort=descending] button::after { content: " ▼" }
 pre { padding: .5em .8em; background: #8882; white-space: pre-wrap; user-select: all }
@@ -62,8 +62,10 @@ constexpr std::pair<const char*, const char*> kVerdictWords[] = {
     {"promoted", "promoted"}};
 
 std::string Escaped(const std::string& text) {
-  return absl::StrReplaceAll(text,
-                             {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}});
+  constexpr char kReversal[] = "\xe2\x80\xae";  // it would also turn round the names that follow
+  return absl::StrReplaceAll(
+      text,
+      {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {kReversal, "\\u202e"}});
 }
 
 // These give the HTML for one value of the report.
@@ -241,6 +243,7 @@ std::string PageTables(const Json& report) {
                       rows,
                       {{"Table", "table"},
                        {"Verdict", "verdict", AsVerdict},
+                       {"Obstacles", "details", AsDetails},
                        {"Size", "bytes", AsBytes},
                        {"Partitions", "partitions"},
                        {"Due", "duePartitions"},
@@ -248,8 +251,7 @@ std::string PageTables(const Json& report) {
                        {"Not cleaned", "leftoverBytes", AsBytes},
                        {"Aborted writes", "abortedWrites"},
                        {"Small files", "smallFiles"},
-                       {"Misread by Trino", "misreadPartitions"},
-                       {"Obstacles", "details", AsDetails}});
+                       {"Misread by Trino", "misreadPartitions"}});
 }
 
 }  // namespace
