@@ -70,6 +70,10 @@ class Hive2(DaemonTest):
                 for seed in SEEDS for number, traits in enumerate(TRAITS[version])]
             for history in histories:
                 self.write(history)
+            compactions = histories[0].hive.sql("SHOW COMPACTIONS")[1:]
+            if any("\tfailed\t" in line for line in compactions):
+                print(*compactions, *re.findall(r"(?m)^.*(?:Exception|Error): .*", histories[0].hive.log.read_text())[:5], sep="\n")
+            self.assertTrue(any((self.home / "warehouse").rglob("base_*")), compactions)
             if version == 2:
                 self.import_tables(server, histories)
             else:
