@@ -2,7 +2,7 @@
 site_name: Skep
 docs_dir: !ENV SKEP_SITE_DOCS
 use_directory_urls: false
-hooks: [site_hooks.py]
+hooks: [site_hooks.py, search_hooks.py]
 
 theme:
   name: material
@@ -18,12 +18,10 @@ extra:
 extra_css: [site.css]
 extra_javascript: [site.js]
 
-plugins:
-  - search:
-      separator: '[\s\-.,:=/()\[\]"`]+'  # also finds txn.timeout and Session.sql by their parts
+plugins: [search]  # only makes the index; see search.js
 
 markdown_extensions:
-  - pymdownx.highlight
+  - pymdownx.highlight: {pygments_lang_class: true}
   - pymdownx.superfences
   - sane_lists
   - toc: {permalink: true}

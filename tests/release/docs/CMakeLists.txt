@@ -6,7 +6,7 @@ add_test(NAME docs_links COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_links.py" "$
 add_test(NAME docs_installed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_installed.sh" "${CMAKE_SOURCE_DIR}")
 set_tests_properties(docs_names docs_names_catches docs_rules docs_links docs_installed PROPERTIES LABELS unit)
 
-skep_python_tests(docs PATH deploy/manual INTEROP site)
+skep_python_tests(docs PATH deploy/manual INTEROP site browser)
 if(NOT SKEP_BUILD_PYTHON)  # the examples need the package
   set_property(DIRECTORY APPEND PROPERTY SKEP_TAKEN_TESTS test_examples)
 endif()
