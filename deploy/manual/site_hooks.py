@@ -102,7 +102,7 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     name = page.file.src_uri
-    if name in ("CHANGELOG.md", "docs/rules.md", f"{INTERNALS}rules.md"):  # they mention nearly everything
+    if name in ("CHANGELOG.md", f"{INTERNALS}rules.md"):  # they mention nearly everything
         page.meta["search"] = {"boost": 0.2}
     elif name.startswith(INTERNALS):
         page.meta["search"] = {"boost": 0.5}

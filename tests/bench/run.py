@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the benchmarks of docs/benchmarks.md, and draws its chart.
+"""Runs the benchmarks of docs/benchmarks.md and RESULTS.md, and draws the chart.
 
 The output of each is kept in BUILD/benchmarks, so that some can be run again for the chart. Needs the packages of
 tests/bench/cli/requirements.txt, and a release build with SKEP_BUILD_TESTS and SKEP_BUILD_PYTHON.

@@ -8,7 +8,7 @@ here="$(cd "$1" && pwd)"
 check="$here/check_names.sh"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work"/{docs,deploy,storage/base,server,client/cli/arguments,proto}
+mkdir -p "$work"/{docs/internals,deploy,storage/base,server,client/cli/arguments,proto}
 cd "$work"
 echo '  Add(app, "show", "tables", "status")' > client/cli/arguments/command_definitions.cc
 printf '[txn]\n#timeout = "300s"\n' > deploy/skepd.toml
@@ -34,19 +34,19 @@ touch storage/base/sand.cc; catches "a source file" "does not say what storage/b
 # check_rules.sh: a rule without a test, a test without a rule.
 rules="$here/check_rules.sh"
 mkdir -p tests/server
-echo '- **R-26** A session goes on.' > docs/rules.md
+echo '- **R-26** A session goes on.' > docs/internals/rules.md
 echo 'TEST(Session, R26GoesOn) {}  // LCM-1' > tests/server/session_test.cc
 if output="$("$rules" .)"; then echo "not reported: a number without a rule"; exit 1; fi
 grep -qF "names LCM-1" <<<"$output" || { echo "reported in other words: $output"; exit 1; }
-printf -- '- **R-26** A session goes on.\n- **LCM-1** Blocked.\n- **LCM-2** Overlap.\n' > docs/rules.md
+printf -- '- **R-26** A session goes on.\n- **LCM-1** Blocked.\n- **LCM-2** Overlap.\n' > docs/internals/rules.md
 if output="$("$rules" .)"; then echo "not reported: a rule without a test"; exit 1; fi
 [[ "$output" == "LCM-2 is named by no test" ]] || { echo "reported in other words: $output"; exit 1; }
 sed -i 's/LCM-1/LCM-1…3/' tests/server/session_test.cc
-printf -- '- **LCM-3** Strangers.\n' >> docs/rules.md
+printf -- '- **LCM-3** Strangers.\n' >> docs/internals/rules.md
 "$rules" . >/dev/null || { echo "a tree without fault was reported:"; "$rules" .; exit 1; }
 echo '// ZZ-7, in UTF-8' > server/new.cc
 if output="$("$rules" .)"; then echo "not reported: a number with a new prefix"; exit 1; fi
-[[ "$output" == "server/new.cc names ZZ-7, of which docs/rules.md has no sentence" ]] ||
+[[ "$output" == "server/new.cc names ZZ-7, of which docs/internals/rules.md has no sentence" ]] ||
   { echo "reported in other words: $output"; exit 1; }
 
 # check_links.py: a missing file, a missing heading, a file outside the tree.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fails where a source or test names a rule, of any prefix, that docs/rules.md lacks, or no test names a rule about
+# Fails where a source or test names a rule, of any prefix, that docs/internals/rules.md lacks, or no test names a rule about
 # transactions, snapshots, locks or races. A test names a rule by its number, in its name without the dash (R26…);
 # VAL-1…VAL-5 and LCM-1…3 name all that lie between.
 # Usage: check_rules.sh SOURCE_ROOT
@@ -19,9 +19,9 @@ def files(*folders):
                 if name.endswith((".cc", ".h", ".sh", ".proto", ".py")):
                     yield os.path.join(where, name)
 
-sentences = re.findall(r"^- \*\*([A-Z]+-\d+)\*\*", read("docs/rules.md"), re.M)
+sentences = re.findall(r"^- \*\*([A-Z]+-\d+)\*\*", read("docs/internals/rules.md"), re.M)
 rules = set(sentences)
-problems = [f"docs/rules.md has {rule} twice" for rule in sorted(rules) if sentences.count(rule) > 1]
+problems = [f"docs/internals/rules.md has {rule} twice" for rule in sorted(rules) if sentences.count(rule) > 1]
 letters = "TYP|OPN|SNP|SER|VAL|CMT|CON|ABT|HBT|TMO|WID|WSN|DYN|LCK|LCM|LCQ|LCU|ISO|STR|RPL|CLI|CLN|MV|NTF|R"
 need_a_test = {rule for rule in rules if re.fullmatch(rf"({letters})-\d+", rule)}
 not_a_rule = re.compile(r"(AES|CRC|GMT|ORC|RFC|SHA|UTC|UTF)-\d+|ISO-\d{4}|P-256")
@@ -44,7 +44,7 @@ for path in files("storage", "server", "client", "proto", "tests"):
     for letter, first, last in number.findall(read(path)):
         for n in {first, last or first}:
             if f"{letter}-{n}" not in rules and not not_a_rule.fullmatch(f"{letter}-{n}"):
-                problems.append(f"{path} names {letter}-{n}, of which docs/rules.md has no sentence")
+                problems.append(f"{path} names {letter}-{n}, of which docs/internals/rules.md has no sentence")
 print("\n".join(sorted(set(problems))) if problems else
       f"every cited rule exists, and each of the {len(need_a_test)} that need a test has one")
 sys.exit(1 if problems else 0)

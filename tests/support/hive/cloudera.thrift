@@ -1,5 +1,5 @@
 // The structures that HDP and CDP number differently from Apache Hive, with Cloudera's numbers and types, and methods
-// that carry them. docs/vendors.md names the sources.
+// that carry them. docs/internals/testing.md names the sources.
 
 include "hive.thrift"
 

@@ -20,7 +20,7 @@ from tests.support.paths import ROOT
 
 DATABASE = os.environ.get("SKEP_TEST_DATABASE", "postgres")
 PASSWORD = "s3cret @:/ word"
-GUIDE = ROOT / "docs/hive-metastore.md"
+GUIDE = ROOT / "docs/hive3.md"
 STACK = contextlib.ExitStack()
 atexit.register(STACK.close)
 logging.disable()  # the proxy would log each method that Hive 3 lacks

@@ -2,7 +2,7 @@
 
 from tests.support.tables.random_values import INSTANT
 
-# What docs/replace-metastore.md lists as failing in Trino, or as refused by Skep.
+# What docs/trino.md lists as failing in Trino, or as refused by Skep.
 ORC_LIMITS = ["early microseconds", "widen", "respell"]
 LIMITS = {"acid": ORC_LIMITS, "orc": ORC_LIMITS, "parquet": ["int96"],
           "avro": ["capitals", "respell", "tinyint", "smallint"], "text": ["escapes"]}

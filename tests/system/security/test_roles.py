@@ -25,8 +25,8 @@ LEAST_REQUESTS: dict = {"OpenTransactions": READ_ONLY, "BeginTransaction": {"ope
 
 
 def documented_roles():
-    manual = (ROOT / "docs/security.md").read_text()
-    rows = re.findall(rf"^\| ({'|'.join(ROLES)}) \| [^|]+ \| ([^|]+) \|$", manual, re.MULTILINE)
+    manual = (ROOT / "docs/clients.md").read_text()
+    rows = re.findall(rf"^\| ({'|'.join(ROLES)}) \| ([^|]+) \|$", manual, re.MULTILINE)
     return {method: role for role, methods in rows for method in methods.split(", ")}
 
 

@@ -16,7 +16,7 @@ import org.apache.parquet.internal.hadoop.metadata.IndexReference;
 import skep.spark.rpc.SkepException;
 import skep.spark.table.Storage;
 
-/** Compares a file with the store's checksum, or with those that docs/checksums.md describes inside Parquet. */
+/** Compares a file with the store's checksum, or with those that docs/internals/checksums.md describes inside Parquet. */
 final class FileCheck implements Closeable {
   private static final ByteBuffer SIGNATURE = StandardCharsets.US_ASCII.encode("SKEPCRC1");
   private static final int BLOCK_BYTES = 16 << 10;

@@ -33,7 +33,7 @@ final class ValueRules {
     return micros;
   }
 
-  /** TY-17 and TY-18 in docs/rules.md. */
+  /** TY-17 and TY-18 in docs/internals/rules.md. */
   long orcTimestamp(long micros) {
     long fraction = Math.floorMod(micros, Times.MICROS_PER_SECOND);
     if (micros < 0 && fraction >= 1000 && micros > -Times.MICROS_PER_SECOND) {
