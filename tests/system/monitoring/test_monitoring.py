@@ -74,7 +74,7 @@ class EndpointTest(MonitorTest):
         def named(path):
             return set(re.findall(r"\b(?:skep|process)_\w+", (ROOT / path).read_text()))
 
-        self.assertEqual(named("docs/monitoring.md"), served)
+        self.assertEqual(named("docs/internals/metrics.md"), served)
         self.assertLessEqual(named("deploy/monitoring/alerts.yml") | named("deploy/monitoring/dashboard.json"), served)
 
 
