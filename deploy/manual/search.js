@@ -4,6 +4,7 @@
 const [SETUP, READY, QUERY, RESULT] = [0, 1, 2, 3]; // the theme's messages
 const TITLE_WEIGHT = 4; // occurrences that a word in a section's title counts as
 const PAGE_TITLE_WEIGHT = 2;
+const TOPIC_WEIGHT = 0.6; // of a word that is in the page's title or file name
 const PAIR_WEIGHT = 0.6; // of two words that follow each other in both the query and the text
 const NAME_WEIGHT = 3; // of a name such as WRITE_CONFLICT in the query
 const ERRORS_PAGE = "docs/errors.html";
@@ -12,6 +13,18 @@ const TEASER_LENGTH = 320;
 const ERROR_FRAME = /^\s*skepctl: cannot [^:]*:|\bline \d+(, column \d+)?:|(?<=\s)\/\S+/g;
 const STOP_WORDS = new Set(`a an and are as at be by can do does for from how i in into is it its me my of on or s should skep that
   the there this to was what when where which why with you your`.split(/\s+/));
+// Words of the field, and the manual's words for the same.
+const SYNONYMS = [
+  [/\bset(ting)? up\b/gi, ""],
+  [/\bhigh availability\b/gi, "failover"],
+  [/\btime travel\b/gi, "history"],
+  [/\bsmall files\b/gi, "compaction"],
+  [/\bmigrat\w+/gi, "moving"],
+  [/\bkill\b/gi, "abort"],
+  [/\bnight(ly)?\b/gi, "hours"],
+  [/\bssl\b/gi, "TLS"],
+  [/\bgdpr\b/gi, "erase"],
+];
 
 let sections = [];
 let averageLength = 0;
@@ -51,13 +64,15 @@ function setUp(docs) {
     add(termsOf(page.title), PAGE_TITLE_WEIGHT);
     for (const term of counts.keys()) sectionsWith.set(term, (sectionsWith.get(term) ?? 0) + 1);
     averageLength += text.length / docs.length;
-    return { doc, page, counts, length: text.length };
+    const topic = new Set(termsOf(`${page.title} ${page.location.replace(/.*\/|\.html/g, "")}`));
+    return { doc, page, counts, topic, length: text.length };
   });
 }
 
 // The query's terms with their weights. A last word that is still being typed stands for its most common completion.
 function weigh(query) {
-  const stems = wordsOf(query.replace(ERROR_FRAME, " ")).map(stem);
+  const text = SYNONYMS.reduce((rest, [word, ours]) => rest.replace(word, ours), query.replace(ERROR_FRAME, " "));
+  const stems = wordsOf(text).map(stem);
   if (stems.length && !sectionsWith.has(stems.at(-1))) {
     const completions = [...sectionsWith].filter(([term]) => term.startsWith(stems.at(-1)) && !term.includes(" "));
     stems.push(...completions.sort((a, b) => b[1] - a[1]).slice(0, 1).map(([term]) => term));
@@ -69,12 +84,12 @@ function weigh(query) {
   ]);
 }
 
-function scoreOf({ doc, counts, length }, weights) {
+function scoreOf({ doc, counts, topic, length }, weights) {
   const saturation = 1.2 * (0.5 + (0.5 * length) / averageLength);
   let score = 0;
   for (const [term, weight] of weights) {
     const count = counts.get(term) ?? 0;
-    score += (weight * count) / (count + saturation);
+    score += weight * (count / (count + saturation) + (topic.has(term) ? TOPIC_WEIGHT : 0));
   }
   return score * (doc.boost ?? 1);
 }
