@@ -24,7 +24,8 @@ from transcript import BLOCK, NOT_COMMANDS, STEP, Shell, matches
 
 from tests.support.paths import ROOT
 
-PAGES = ["tables", "ingest", "export", "sql", "python", "concurrency", "sql-statements", "table-properties", "file-formats"]
+PAGES = ["tables", "ingest", "export", "sql", "python", "concurrency", "sql-statements", "table-properties", "file-formats",
+         "history", "clustering"]
 
 
 @dataclass(frozen=True)
