@@ -1,8 +1,8 @@
 #pragma once
 
 // What the state stores about the server as a whole, beside its rows. Each value is an attachment
-// without an owner, whose key is the prefix and a name. docs/store.md gives the formats, which must
-// not change.
+// without an owner, whose key is the prefix and a name. docs/internals/store.md gives the formats,
+// which must not change.
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 // The keys of what Skep itself attaches to tables and partitions. A name follows those that end in
-// a dot. docs/store.md gives the values, whose formats must not change.
+// a dot. docs/internals/store.md gives the values, whose formats must not change.
 
 namespace skep {
 

@@ -20,7 +20,7 @@ inline constexpr int64_t kNothingOpen = std::numeric_limits<int64_t>::max();
 enum class RangeAnswer { kNone, kSome, kAll };
 
 // Which ids of one sequence a reader may see: everything up to `high` except the listed ones. Both
-// lists are ascending and ≤ high. Value type. The rules (VAL-n) are those of docs/rules.md.
+// lists are ascending and ≤ high. Value type. The rules (VAL-n) are those of docs/internals/rules.md.
 struct ValidIds {
   int64_t high = 0;
   std::vector<int64_t> open;

@@ -3,7 +3,7 @@
 namespace skep {
 
 // What Skep does differently while Trino may read its transactional tables, which the setting
-// thrift.serve_trino decides. docs/thrift-endpoint.md has the same list.
+// thrift.serve_trino decides. docs/internals/endpoint.md has the same list.
 struct TrinoMode {
   bool enabled = false;
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // An assessment with its conclusions. The summary and the page are made from this JSON, which
-// docs/assess.md describes.
+// docs/internals/hive.md describes.
 
 #include "client/cli/options.h"
 #include "client/cli/output/reply.h"

@@ -114,7 +114,7 @@ struct LockDeadlock {
 
 // All lock requests, granted and waiting. Confined to one thread.
 //
-// Rules (docs/rules.md, Locks): a request gets all of its components or none (LCK-11). A component
+// Rules (docs/internals/rules.md, Locks): a request gets all of its components or none (LCK-11). A component
 // is blocked by a conflicting one of another owner that is granted, or that waits and came earlier
 // (LCM-1: lock ids are the queue), except
 //   - LCM-4: SHARED_READ on a database and EXCLUSIVE on something in it do not conflict;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The stored form of notifications; see docs/store.md. The decoders return nullopt for bytes that
-// no encoder wrote.
+// The stored form of notifications; see docs/internals/store.md. The decoders return nullopt for
+// bytes that no encoder wrote.
 
 #include <optional>
 #include <string>

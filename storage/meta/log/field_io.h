@@ -1,6 +1,6 @@
 #pragma once
 
-// The fields of a row or an erase (columns.h) as the bytes of a record. docs/store.md, "The log",
+// The fields of a row or an erase (columns.h) as the bytes of a record. docs/internals/store.md, "The log",
 // is the format; the names of the fields are not stored.
 
 #include <array>

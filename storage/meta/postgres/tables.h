@@ -1,6 +1,6 @@
 #pragma once
 
-// The store's tables in PostgreSQL; docs/store.md describes them.
+// The store's tables in PostgreSQL; docs/internals/store.md describes them.
 
 #include <chrono>
 #include <cstdint>

@@ -178,7 +178,7 @@ CREATE TABLE requests (
 ) STRICT;
 )sql";
 
-// Ties the files of the log (docs/store.md) to the tables they go on from. A program that knows
+// Ties the files of the log (docs/internals/store.md) to the tables they go on from. A program that knows
 // nothing of the log would lose what is only there: the new version keeps it away.
 constexpr std::string_view kStoreIdentity = R"sql(
 CREATE TABLE store_identity (

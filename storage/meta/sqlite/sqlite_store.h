@@ -37,7 +37,7 @@ struct SqliteOptions {
   fs::InPlaceFiles* in_place_files = nullptr;
 };
 
-// The store in one SQLite file: relational tables, one for each row type (docs/store.md), written
+// The store in one SQLite file: relational tables, one for each row type (docs/internals/store.md), written
 // by one connection that also checkpoints. Confined to one thread at a time.
 //
 // After kOutcomeUnknown or kCorruptStore every call fails and nothing is written any more, not even

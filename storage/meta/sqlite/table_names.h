@@ -1,7 +1,7 @@
 #pragma once
 
 // Which table holds the rows of a type. The tables themselves are made in migration_steps.cc, and
-// docs/store.md explains them.
+// docs/internals/store.md explains them.
 
 #include <string_view>
 

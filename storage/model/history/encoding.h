@@ -1,8 +1,8 @@
 #pragma once
 
 // The stored form of a table's history. A server holds millions of versions and replaced files in
-// memory, so each is written as its difference from the one before. docs/store.md has the format.
-// The decoders return nullopt or false for bytes that no encoder wrote.
+// memory, so each is written as its difference from the one before. docs/internals/store.md has the
+// format. The decoders return nullopt or false for bytes that no encoder wrote.
 
 #include <cstdint>
 #include <map>

@@ -1,4 +1,4 @@
-// The expected fence is that of docs/fence.md.
+// The expected fence is that of docs/internals/fence.md.
 
 #include "client/metastore/fence.h"
 

@@ -18,7 +18,7 @@ using meta::PutNumber;
 constexpr size_t kHeaderCrcAt = 60;
 constexpr size_t kSaltAt = 32;
 
-// As whoever wrote the file on purpose would have them: docs/store.md, "The log".
+// As whoever wrote the file on purpose would have them: docs/internals/store.md, "The log".
 void MakeChecksumsRight(std::string& file) {
   if (file.size() < meta::kSegmentHeaderSize) return;
   PutNumber(file, kHeaderCrcAt, Crc32c(std::string_view(file).substr(0, kHeaderCrcAt)));
