@@ -159,7 +159,7 @@ class HiveViews(CatalogTest):
 
         self.rebuild(lambda txn: copy("*/delta_*", txn))
         self.assertEqual((len(self.read(self.view)), self.changes()), (2, FULL))
-        self.rebuild(lambda txn: copy("*/base_*", txn))
+        self.rebuild(lambda txn: copy("*/base_*[1-9]", txn))
         self.assert_rows(self.view, [{"k": 3, "p": 1}])
 
     def test_an_overwrite_without_rows_empties_the_view(self):
