@@ -245,7 +245,8 @@ TEST_F(CleanTest, RemovesAnOlderOutputAfterTheInputsThatItVouchesFor) {
   Record("base_2_v5", {"delta_1_1_0", "delta_2_2_0"});
   Record("base_3_v7", {"base_2_v5", "delta_3_3_0"});
   testing::FaultFs faulty(posix_, attic_.path());
-  faulty.FailCall(testing::FsCall::kRemoveTree, 1, absl::UnavailableError("stale handle"));
+  // The first removal is that of the placeholder base.
+  faulty.FailCall(testing::FsCall::kRemoveTree, 2, absl::UnavailableError("stale handle"));
   SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport first, Clean(faulty, AfterTxn7()));
   EXPECT_THAT(NamesOf(first.removed), ElementsAre("delta_2_2_0"));
   SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport second, Clean(faulty, AfterTxn7()));
@@ -329,7 +330,8 @@ TEST_F(CleanTest, RemovesTheUnfinishedFileOfAKilledWriter) {
 TEST_F(CleanTest, GoesOnAfterAFailureAndSaysWhatIsLeft) {  // CL-11, CL-12
   Make({"delta_1_1_0", "delta_2_2_0", "base_3_v7"});
   testing::FaultFs faulty(posix_, attic_.path());
-  faulty.FailCall(testing::FsCall::kRemoveTree, 1, absl::UnavailableError("stale handle"));
+  // The first removal is that of the placeholder base.
+  faulty.FailCall(testing::FsCall::kRemoveTree, 2, absl::UnavailableError("stale handle"));
   SKEP_ASSERT_OK_AND_ASSIGN(const CleanReport report, Clean(faulty, AfterTxn7()));
   ASSERT_EQ(report.failed.size(), 1U);
   EXPECT_EQ(report.failed[0].removal.name, "delta_1_1_0");

@@ -133,7 +133,7 @@ TEST_F(FixtureTest, RefusesHiveTwosEvents) {  // RW-3
   const std::string dir = Copy("acid/legacy-v1-table/continent=Asia/country=India");
   const std::vector<std::string> before = NamesIn(dir);
   for (const CompactionType type : {kMajor, kMinor}) {
-    EXPECT_THAT(RunCompaction(posix_, Request(dir, type, 9, "10:::", "id int")),
+    EXPECT_THAT(RunCompaction(posix_, Request(dir, type, 9, "10:::", "id int, msg string")),
                 HasReason(ErrorReason::kLegacyLayout));
     EXPECT_EQ(NamesIn(dir), before);
   }
