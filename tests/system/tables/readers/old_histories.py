@@ -48,7 +48,8 @@ class History:
     def steps(self, count):
         """Yields the name of each step after it."""
         choices = [self.insert, self.update, self.update, self.delete, self.stream, self.minor]
-        if not self.frozen:
+        # Hive loses rows of _copy_N files in a major compaction, and Hive 1 seems to lose other original rows too.
+        if not self.frozen and (self.version == 2 or "converted" not in self.traits):
             choices.append(self.major)
         if self.version == 2:
             choices.append(self.roll_back)
