@@ -198,7 +198,8 @@ void DefineWork(const CommandGroup& app) {
             ->check(CheckNotEmpty);
         AddPartitionCondition(command, options.where);
         command.add_flag("--due", options.due, "only the partitions that are due, costliest first");
-        command.add_option("--type", options.type, "major, minor or rebalance; optional with --due")
+        command
+            .add_option("--type", options.type, "major, minor or rebalance; optional with --due")
             ->type_name("TYPE")
             ->check(CLI::IsMember({"major", "minor", "rebalance"}, CLI::ignore_case));
         AddId(command,
@@ -277,14 +278,14 @@ void DefineRows(const CommandGroup& app) {
             ->transform(CLI::AsSizeValue(false).description(""))
             ->check(CheckId);
       });
-  app.Add<ReadSplits>(
-      "read-splits",
-      "Prints the rows of the splits on standard input, without a server.\n\nExample:\n"
-      "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
-      "read-splits -o jsonl\n",
-      [](CLI::App& command, auto& options) {
-        command.add_flag("--row-ids", options.row_ids, "include each row's id");
-      });
+  app.Add<ReadSplits>("read-splits",
+                      "Reads parts of a table that read --splits has planned.\nIt takes these "
+                      "splits from standard input, and needs no server.\n\nExample:\n"
+                      "  skepctl read sales.orders --splits 128M | parallel --pipe -N1 skepctl "
+                      "read-splits -o jsonl\n",
+                      [](CLI::App& command, auto& options) {
+                        command.add_flag("--row-ids", options.row_ids, "include each row's id");
+                      });
   app.Add<Dump>(
       "dump",
       "Prints the rows of a table directory, registered or not.\n"

@@ -24,19 +24,16 @@ namespace skep::cli {
 namespace {
 
 constexpr char kPurpose[] = R"(skepctl: operates a Skep server and its tables.
+With -e ./DIRECTORY, it works on a local warehouse, for which you need not start a server.
 
 Examples:
+  skepctl -e ./lake ingest sales.orders orders.csv --create
+  skepctl -e ./lake sql "SELECT status, count(*) FROM sales.orders GROUP BY status"
+  skepctl -e ./lake read sales.orders -o parquet > orders.parquet
   skepctl status
   skepctl show transactions --older-than 1h
-  skepctl explain lock 42
   skepctl compact sales.orders --type major --wait
-  skepctl sql "SELECT status, count(*) FROM sales.orders GROUP BY status"
-  skepctl ingest sales.orders orders.csv --create
-  skepctl read sales.orders --where 'status = "NEW"' --limit 10
-  skepctl dump /warehouse/sales.db/orders -o jsonl
-  skepctl check /warehouse/sales.db/orders
-  skepctl compact-dir /warehouse/sales.db/orders --output /tmp/orders
-  skepctl orc /warehouse/sales.db/orders/delta_0000001_0000001_0000/bucket_00000
+  skepctl compact --help
 )";
 
 constexpr char kFooter[] =
@@ -63,6 +60,15 @@ constexpr std::pair<const char*, Output> kOutputs[] = {{"table", Output::kTable}
 // Commands are listed by their first line; the examples below it belong to their own help.
 class FirstLines : public CLI::Formatter {
  public:
+  // The commands come before the options.
+  std::string make_help(const CLI::App* app,
+                        std::string name,
+                        CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) return Formatter::make_help(app, std::move(name), mode);
+    return make_description(app) + make_usage(app, std::move(name)) + make_subcommands(app, mode) +
+           make_groups(app, mode) + "\n" + make_footer(app);
+  }
+
   std::string make_subcommand(const CLI::App* command) const override {
     std::stringstream out;
     const std::string text = command->get_description();
@@ -230,9 +236,15 @@ const CLI::App* InnermostCommand(const CLI::App& root, const std::vector<std::st
   return innermost;
 }
 
-// Rewords CLI11's "x not in {a,b}".
-std::string ParseErrorText(const CLI::ParseError& error) {
+// Rewords CLI11's "x not in {a,b}", and says what a missing argument is.
+std::string ParseErrorText(const CLI::ParseError& error, const CLI::App& command) {
   const std::string_view text = error.what();
+  if (text.ends_with(" is required")) {
+    const CLI::Option* missing =
+        command.get_option_no_throw(std::string(text.substr(0, text.find(' '))));
+    if (missing != nullptr && !missing->get_description().empty())
+      return fmt::format("{} ({})", text, missing->get_description());
+  }
   constexpr std::string_view kNotIn = " not in {";
   const size_t at = text.rfind(kNotIn);
   if (at == text.npos || !text.ends_with('}')) return std::string(text);
@@ -251,6 +263,25 @@ std::vector<std::string> NamesOfCommands(const CLI::App* app) {
   return names;
 }
 
+std::string AdviceForUnknownCommand(const CLI::App* app, const std::string& word) {
+  const std::vector<std::string> names = NamesOfCommands(app);
+  if (names.size() == 1) return "Use '" + FullName(app) + " " + names[0] + " ...'.";
+  const bool is_first_word = app->get_parent() == nullptr;
+  constexpr std::pair<std::string_view, const char*> kGuesses[] = {
+      {"help", "--help"},
+      {"version", "--version"},
+      {"ls list tables", "show tables"},
+      {"query shell select insert update delete merge", "sql"}};
+  for (const auto& [guesses, command] : kGuesses) {
+    if (is_first_word && std::ranges::count(SplitText(guesses, ' '), AsciiLower(word)) > 0)
+      return fmt::format("Use 'skepctl {}'.", command);
+  }
+  if (const std::string nearest = Nearest(word, names); !nearest.empty())
+    return "Did you mean '" + nearest + "'?";
+  return is_first_word ? "'skepctl --help' lists the commands."
+                       : "First give one of " + JoinText(names, ", ") + ".";
+}
+
 // Walks the words of the command itself. Says what is wrong with them, before CLI11 does in its own
 // words.
 std::optional<CommandLineAnswer> CheckWords(const CLI::App& root,
@@ -263,18 +294,14 @@ std::optional<CommandLineAnswer> CheckWords(const CLI::App& root,
       if (TakesNextArgument(app, argument)) ++i;
       continue;
     }
-    const std::vector<std::string> names = NamesOfCommands(app);
-    if (names.empty()) return std::nullopt;
+    if (NamesOfCommands(app).empty()) return std::nullopt;
     const CLI::App* command = FindCommand(app, argument);
     if (command == nullptr) {
-      std::string text = FullName(app) + ": there is no command '" + Printable(argument) + "'.";
-      const std::string nearest = Nearest(argument, names);
-      if (names.size() == 1)
-        return CommandLineAnswer{kUsage,
-                                 text + " Use '" + FullName(app) + " " + names[0] + " ...'.\n"};
-      text += nearest.empty() ? " There are " + JoinText(names, ", ") + ".\n"
-                              : " Did you mean '" + nearest + "'?\n";
-      return CommandLineAnswer{kUsage, text};
+      return CommandLineAnswer{kUsage,
+                               fmt::format("{}: there is no command '{}'. {}\n",
+                                           FullName(app),
+                                           Printable(argument),
+                                           AdviceForUnknownCommand(app, argument))};
     }
     arguments[i] = command->get_name();  // CLI11's ignore_case would double the time of parsing
     app = command;
@@ -367,11 +394,12 @@ std::variant<Invocation, CommandLineAnswer> ParseCommandLine(
   } catch (const CLI::CallForVersion& version) {
     return CommandLineAnswer{kDone, std::string(version.what()) + "\n"};
   } catch (const CLI::ParseError& error) {
-    return CommandLineAnswer{kUsage,
-                             fmt::format("skepctl: {}.{} Help: {} --help\n",
-                                         Printable(ParseErrorText(error)),
-                                         NearestFlag(app, arguments),
-                                         FullName(InnermostCommand(app, arguments)))};
+    return CommandLineAnswer{
+        kUsage,
+        fmt::format("skepctl: {}.{} Help: {} --help\n",
+                    Printable(ParseErrorText(error, *InnermostCommand(app, arguments))),
+                    NearestFlag(app, arguments),
+                    FullName(InnermostCommand(app, arguments)))};
   }
   Understand(raw, invocation.global);
   if (const std::string misfit = SortMisfit(invocation); !misfit.empty())

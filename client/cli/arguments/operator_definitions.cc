@@ -10,7 +10,7 @@ namespace {
 void DefineWarehouseCommands(const CommandGroup& app) {
   app.Add<AcceptWarehouse>(
       "accept-warehouse",
-      "Accepts a directory that has changed as a warehouse root.\n"
+      "Accepts a warehouse directory that the daemon does not recognize.\n"
       "It may be a new disk, an older copy or another store's warehouse. Nothing is "
       "deleted.\n\nExample:\n"
       "  skepctl accept-warehouse /warehouse --dry-run\n",
@@ -127,22 +127,23 @@ void DefineReplicaCommands(const CommandGroup& app) {
             ->type_name("TIME");
       });
   app.Add<Failback>("failback",
-                    "Hands promoted tables back to their first site or to Hive.\n"
-                    "With --to, the promoted tables become replicas of the first site again.\n"
+                    "Hands promoted tables back to the server or the Hive they came from.\n"
+                    "With --to, the promoted tables become replicas of that server again.\n"
                     "That site's present tables are kept under other names.\n"
                     "With --metastore, Hive takes the tables where they are. Run it again to "
                     "resume.\n\nExamples:\n"
                     "  skepctl failback 'sales.*' --endpoint standby:7083 --to main:7083\n"
                     "  skepctl failback 'sales.*' --metastore thrift://hive:9083\n",
                     [](CLI::App& command, auto& options) {
-                      auto* to = AddTablesAndTarget(command, options, "the first site");
+                      auto* to =
+                          AddTablesAndTarget(command, options, "the server that they came from");
                       hive::AddConnectionFlags(
                           command, options.metastore, "Hand the tables to this Hive metastore")
                           ->excludes(to);
                     });
   app.Add<Promote>(
       "promote",
-      "Makes replicas or followed tables this server's own.\n"
+      "Ends the replication of tables, and makes them writable here.\n"
       "Replicas are taken as they are now, and their source is not needed.\n"
       "With --metastore, it takes over whole databases from Hive, which then cannot use "
       "them.\n\nExamples:\n"
@@ -243,7 +244,8 @@ void DefineOperations(const CommandGroup& app) {
   DefineReplicaCommands(app);
   DefineDaemonCommands(app);
   app.Add<Backup>("backup",
-                  "Backs up the running server's store into its backup.directory.\n\nExample:\n  "
+                  "Backs up the catalog and the state of transactions, without rows.\nThe running "
+                  "daemon copies this, its store, into its backup.directory.\n\nExample:\n  "
                   "skepctl backup\n");
   app.Add<HandOver>(
       "handover",

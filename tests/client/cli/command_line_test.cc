@@ -237,7 +237,7 @@ TEST(CommandLine, RefusesWhatCannotBe) {
   const Case cases[] = {
       {{"statsu"}, "Did you mean 'status'?"},
       {{"show", "lokcs"}, "skepctl show: there is no command 'lokcs'. Did you mean 'locks'?"},
-      {{"frobnicate"}, "There are status, show"},
+      {{"frobnicate"}, "'skepctl --help' lists the commands"},
       {{"-e", "h:1", "shwo", "locks"}, "Did you mean 'show'?"},
       {{"show", "locks", "--waitign"}, "Did you mean --waiting?"},
       {{"status", "--jsno"}, "Did you mean --json?"},
