@@ -357,10 +357,11 @@ class Parser {
     for (const Column& partition : result_.partition_columns) {
       for (const Column& column : result_.columns) {
         if (column.name == partition.name) {
-          return MakeError(
-              ErrorReason::kInvalidRequest,
-              "column `" + column.name + "` is both in the column list and in PARTITIONED BY",
-              {{"field", "ddl"}, {"column_name", column.name}});
+          return MakeError(ErrorReason::kInvalidRequest,
+                           "column `" + column.name +
+                               "` is both in the column list and in PARTITIONED BY; leave it out "
+                               "of the column list",
+                           {{"field", "ddl"}, {"column_name", column.name}});
         }
       }
     }

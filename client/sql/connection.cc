@@ -101,11 +101,40 @@ constexpr std::pair<std::string_view, std::string_view> kUnsupported[] = {
     {"SHOW CREATE DATABASE", "use DESCRIBE DATABASE"},
 };
 
+// Statements of other systems, and what to use instead.
+constexpr std::pair<std::string_view, std::string_view> kForeign[] = {
+    {"RENAME", "write ALTER TABLE name RENAME TO new_name"},
+    {"COPY", "`skepctl ingest` loads a file, and `skepctl read` with -o csv writes one"},
+    {"VACUUM", "write ALTER TABLE name COMPACT 'major'"},
+    {"OPTIMIZE", "write ALTER TABLE name COMPACT 'major'"},
+    {"REPLACE", "to insert or update by a key, use MERGE INTO"},
+    {"UPSERT", "to insert or update by a key, use MERGE INTO"},
+    {"\\", "use SHOW TABLES or DESCRIBE name"},
+    {".", "use SHOW TABLES or DESCRIBE name"},
+};
+
 constexpr std::string_view kOtherKeywords =
     "AND BETWEEN BUCKETS CASE CLUSTERED COMPACT COMPUTE DELETE DISTINCT EXISTS EXTENDED EXTERNAL "
     "FORMATTED FROM GROUP HAVING INSERT INTO JOIN LATERAL LIMIT LOCATION MATCHED MERGE NULL ORDER "
     "OVERWRITE PARTITION PARTITIONED REBUILD RENAME ROW__ID SELECT STATISTICS STORED THEN UNION "
     "TABLESAMPLE TEMPORARY UPDATE USING VALUES WHEN WHERE WITH";
+
+std::string AdviceForUnknownStatement(const Parser& parser) {
+  if (TrimBlanks(parser.text()).ends_with(".sql"))
+    return "to run a file, use `skepctl sql -f FILE`";
+  for (const auto& [keywords, instead] : kForeign) {
+    if (parser.At(keywords)) return std::string(instead);
+  }
+  std::vector<std::string> alike;
+  for (const StatementKind& kind : kStatements) {
+    if (parser.At(kind.keywords.substr(0, kind.keywords.find(' '))))
+      alike.emplace_back(kind.keywords);
+  }
+  if (!alike.empty())
+    return (alike.size() > 1 ? "write one of " : "write ") + JoinText(alike, ", ");
+  return "begin with a word such as SELECT, INSERT, UPDATE, DELETE, MERGE, CREATE, ALTER, DROP, "
+         "SHOW or DESCRIBE";
+}
 
 absl::StatusOr<StatementKind> TakeKind(Parser& parser) {
   if (parser.AtDataStatement()) return StatementKind{"", ExecuteDataStatement};
@@ -119,7 +148,7 @@ absl::StatusOr<StatementKind> TakeKind(Parser& parser) {
                   ErrorReason::kNotSupported);
   }
   parser.Fail(parser.offset(),
-              "unknown or unsupported statement; docs/sql.md lists the statements");
+              "unknown or unsupported statement; " + AdviceForUnknownStatement(parser));
   return parser.Finish();
 }
 
@@ -169,9 +198,11 @@ absl::Status Dispatch(Context& context) {
                           ErrorReason::kOperationNotAllowed);
   }
   if (context.transactions.in_block() && kind.allowed == Allowed::kOutsideTransaction) {
-    return parser.ErrorAt(start,
-                          std::string(kind.keywords) + " cannot run inside a transaction",
-                          ErrorReason::kOperationNotAllowed);
+    return parser.ErrorAt(
+        start,
+        std::string(kind.keywords) +
+            " cannot run inside a transaction; run it before BEGIN or after COMMIT",
+        ErrorReason::kOperationNotAllowed);
   }
   try {
     return kind.execute(context);

@@ -41,6 +41,31 @@ constexpr std::array kPrimitives = {
     Primitive{"timestamp", TypeKind::kTimestamp},
 };
 
+// `word` is in lower case.
+std::string AdviceForUnknownType(std::string_view word) {
+  // The names in other systems, and Hive's.
+  constexpr std::pair<std::string_view, std::string_view> kForeignTypes[] = {
+      {"text str clob character nvarchar varchar2 json jsonb uuid", "string"},
+      {"bool bit", "boolean"},
+      {"short int2 int16", "smallint"},
+      {"int4 int32", "int"},
+      {"long int8 int64 serial bigserial", "bigint"},
+      {"real float4 float32", "float"},
+      {"float8 float64", "double"},
+      {"number money", "decimal(precision, scale)"},
+      {"blob bytea bytes varbinary", "binary"},
+      {"datetime datetime2 timestamp_ntz", "timestamp"},
+      {"timestamptz timestamp_ltz", "timestamp with local time zone"},
+      {"list", "array<type>"},
+      {"row", "struct<name:type>"}};
+  for (const auto& [names, type] : kForeignTypes) {
+    if (std::ranges::count(SplitText(names, ' '), word) > 0) return fmt::format("use `{}`", type);
+  }
+  return fmt::format(
+      "use one of {}, decimal, char, varchar, array, map, struct",
+      JoinText(kPrimitives, ", ", [](const Primitive& one) { return std::string(one.word); }));
+}
+
 bool IsWordCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          static_cast<unsigned char>(c) >= 0x80;
@@ -74,10 +99,17 @@ class Parser {
       if (type.kind == TypeKind::kTimestamp && SkipWords({"with", "local", "time", "zone"})) {
         type.kind = TypeKind::kTimestampLocalTz;
       }
+      if (Skip('('))
+        return Refuse(fmt::format("has a length, which {0} does not take; write only {0}", word));
       return type;
     }
     at_ = start;
-    return Refuse(word.empty() ? "needs a type" : fmt::format("has the unknown type '{}'", word));
+    if (word.empty()) return Refuse("needs a type");
+    return Error(
+        fmt::format("unknown type `{}`{}; {}",
+                    skep::Quoted(word, 200),
+                    word.size() == text_.size() ? "" : fmt::format(" (at character {})", at_ + 1),
+                    AdviceForUnknownType(word)));
   }
 
   absl::StatusOr<std::vector<Column>> Columns() {
@@ -145,11 +177,14 @@ class Parser {
     return true;
   }
 
+  absl::Status Error(std::string_view message) const {
+    return MakeError(ErrorReason::kInvalidRequest,
+                     message,
+                     {{"field", "type"}, {"position", std::to_string(at_ + 1)}});
+  }
+
   absl::Status Refuse(std::string_view why) const {
-    return MakeError(
-        ErrorReason::kInvalidRequest,
-        fmt::format("type text '{}' {} (at character {})", skep::Quoted(text_, 200), why, at_ + 1),
-        {{"field", "type"}, {"position", std::to_string(at_ + 1)}});
+    return Error(fmt::format("'{}' {} (at character {})", skep::Quoted(text_, 200), why, at_ + 1));
   }
 
   absl::Status Expect(char c) {
@@ -219,7 +254,7 @@ class Parser {
   absl::StatusOr<HiveType> Sized(TypeKind kind, int32_t most) {
     HiveType type;
     type.kind = kind;
-    SKEP_RETURN_IF_ERROR(Expect('('));
+    if (!Skip('(')) return Refuse("needs a length, such as (100); or use `string`");
     SKEP_ASSIGN_OR_RETURN(type.length, Number("length", 1, Limit(most)));
     SKEP_RETURN_IF_ERROR(Expect(')'));
     return type;

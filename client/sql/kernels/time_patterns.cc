@@ -83,8 +83,10 @@ absl::StatusOr<Pattern> ParsePattern(std::string_view java, bool for_parsing) {
       const size_t known = letters.find(next);
       if (known == letters.npos || std::cmp_greater(width, kWidths[known] - '0')) {
         return absl::InvalidArgumentError(
-            fmt::format("{} is not supported in a pattern; see docs/sql-dialect.md",
-                        format::QuotedValue(java.substr(i, width))));
+            fmt::format("{} is not supported in a pattern; write one like yyyy-MM-dd HH:mm:ss, "
+                        "with the letters {}, and other text in single quotes",
+                        format::QuotedValue(java.substr(i, width)),
+                        letters));
       }
       pattern.push_back({next, width});
       i += width - 1;

@@ -21,6 +21,25 @@
 namespace skep::sql {
 namespace {
 
+std::string AdviceForUnknownFunction(std::string_view name) {
+  // The names in other dialects, and Hive's form.
+  constexpr std::pair<std::string_view, std::string_view> kForeignFunctions[] = {
+      {"now getdate sysdate", "current_timestamp"},
+      {"today curdate", "current_date"},
+      {"ifnull", "coalesce(a, b)"},
+      {"len", "length(text)"},
+      {"strpos", "instr(text, part)"},
+      {"random", "rand()"},
+      {"array_agg", "collect_list(value)"},
+      {"string_agg group_concat listagg", "concat_ws(',', collect_list(text))"},
+      {"date_trunc", "trunc(day, 'MM') or floor_hour(time)"},
+      {"strftime to_char", "date_format(time, 'yyyy-MM-dd')"}};
+  for (const auto& [names, form] : kForeignFunctions) {
+    if (std::ranges::count(SplitText(names, ' '), name) > 0) return "write " + std::string(form);
+  }
+  return "see SHOW FUNCTIONS";
+}
+
 // Whether the scan would judge rows as DuckDB does. The column may have been widened for the
 // comparison, so a value need not be one of its type.
 bool CanPushDown(const client::Condition& condition, const TableScan& scan) {
@@ -427,7 +446,8 @@ Value Translator::TranslateCall(const Expression& call, Scope& scope) {
   if (entry == FunctionTable::Get().all().end()) {
     return site.Fail(IsGenerator(call.text)
                          ? call.text + " must be alone in a SELECT list, or in a LATERAL VIEW"
-                         : "the function " + call.text + " is not supported; see SHOW FUNCTIONS",
+                         : "the function " + call.text + " is not supported; " +
+                               AdviceForUnknownFunction(call.text),
                      ErrorReason::kNotSupported);
   }
   return TranslateBuiltIn(call, entry->second, scope);

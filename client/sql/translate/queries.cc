@@ -339,8 +339,14 @@ Relation Translator::TranslateValues(const Query& query,
   for (const std::vector<Expression>& row : query.rows) {
     if (row.size() != columns.size()) {
       At(row[0].offset)
-          .Fail(fmt::format(
-              "this row has {}, but needs {}", Counted(std::ssize(row), "value"), columns.size()));
+          .Fail(fmt::format("this row has {}, but needs {}{}",
+                            Counted(std::ssize(row), "value"),
+                            columns.size(),
+                            targets.empty()
+                                ? ", like the first"
+                                : ", for " + JoinText(targets, ", ", [](const Column& one) {
+                                    return one.name;
+                                  })));
       return {};
     }
     for (size_t i = 0; i < row.size(); ++i) {

@@ -30,7 +30,8 @@ TEST(ParseCreateTableErrors, ShowThePlace) {
        "                                   ^"},
       {"tab kept",
        "CREATE TABLE t (\n\ta int,)",
-       "line 2, column 8: expected a column name, found ')'\n\ta int,)\n\t      ^"},
+       "line 2, column 8: expected a column name, found ')'; remove the comma before it\n\ta "
+       "int,)\n\t      ^"},
       {"open string",
        "CREATE TABLE t (a int) COMMENT 'x",
        "line 1, column 32: the string that begins here has no closing '\n"

@@ -96,6 +96,12 @@ absl::Status AlterColumns(Context& context, const Name& name) {
     changes.push_back({ColumnChange::Kind::kDrop, {parser.TakeIdentifier("a column name")}});
   } else if (parser.Try("CHANGE")) {
     changes = TakeColumnChange(parser);
+  } else if (parser.At("ADD")) {
+    parser.Fail(
+        parser.offset(),
+        "write ADD COLUMNS (name type), ADD PARTITION (name = value) or ADD CONSTRAINT name");
+  } else if (parser.At("ALTER") || parser.At("MODIFY")) {
+    parser.Fail(parser.offset(), "to change a column, write CHANGE COLUMN old_name new_name type");
   } else {
     parser.Expected(
         "RENAME TO, ADD or REPLACE COLUMNS, CHANGE or DROP COLUMN, ADD or DROP PARTITION or "

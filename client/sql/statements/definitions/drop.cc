@@ -64,7 +64,10 @@ absl::Status DropTable(Context& context) {
   if (table->view) {
     if (if_exists) return absl::OkStatus();
     return parser.ErrorAt(
-        name.offset, table->view->materialized ? "use DROP MATERIALIZED VIEW" : "use DROP VIEW");
+        name.offset,
+        full.ToString() + (table->view->materialized
+                               ? " is a materialized view; use DROP MATERIALIZED VIEW"
+                               : " is a view; use DROP VIEW"));
   }
   return context.AfterDrop(full, if_exists, DropWithFiles(context, full, purge));
 }
