@@ -146,7 +146,8 @@ void DefineTransfers(const CommandGroup& app) {
                   "  skepctl import /mnt/orders.export --as sales.orders_copy\n",
                   AddImportOptions);
   app.Add<Export>("export",
-                  "Copies a table's current snapshot, for import on another server.\n\nExample:\n"
+                  "Copies a table into a directory, for import on another server.\nFor a file of "
+                  "rows, use read with -o csv or -o parquet.\n\nExample:\n"
                   "  skepctl export sales.orders /mnt/orders.export\n",
                   [](CLI::App& command, auto& options) {
                     command.add_option("table", options.table, "DB.TABLE")->required();

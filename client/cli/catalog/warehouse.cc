@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <string>
 
@@ -24,6 +25,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/remedy.h"
 
 namespace skep::cli {
 namespace {
@@ -103,6 +105,25 @@ absl::StatusOr<client::Assessment> AssessSource(Run& run, const Assess& options)
   return client::Assessment{std::move(tables)};
 }
 
+// An export is a directory, which nobody expects of a name like orders.csv.
+absl::Status CheckIsNoFileName(const TableName& table, const std::string& target) {
+  const size_t dot = target.rfind('.');
+  const std::string ending = dot == std::string::npos ? "" : AsciiLower(target.substr(dot + 1));
+  const auto is_one_of = [&](std::string_view endings) {
+    return std::ranges::count(SplitText(endings, ' '), ending) > 0;
+  };
+  const bool is_output = is_one_of("csv tsv jsonl parquet");
+  if (!is_output && !is_one_of("json ndjson txt orc avro xls xlsx sql gz zip"))
+    return absl::OkStatus();
+  const std::string form = is_output ? ending : ending.ends_with("json") ? "jsonl" : "csv";
+  return UsageError(fmt::format(
+      "export writes a directory for `skepctl import`, not a file. For a file of rows, run "
+      "`skepctl read {} -o {} > {}`. For a directory of this name, end it with a slash",
+      ShellWord(table.ToString()),
+      form,
+      ShellWord(is_output ? target : target.substr(0, dot + 1) + form)));
+}
+
 absl::Status WritePage(const std::string& path, const std::string& text) {
   std::ofstream file(path);
   if (file << text << std::flush) return absl::OkStatus();
@@ -152,6 +173,14 @@ absl::StatusOr<int> RunCommand(Run& run, const Import& options) {
     return UsageError("give a directory or --metastore");
   }
   SKEP_ASSIGN_OR_RETURN(const client::ImportOptions import, ImportOptionsOf(run, options));
+  if (std::error_code ignored;
+      !from_metastore && std::filesystem::is_regular_file(import.directory, ignored)) {
+    return absl::NotFoundError(
+        fmt::format("{} is a file, but import takes the directory of a warehouse or an export. To "
+                    "load its rows, run `skepctl ingest DB.TABLE {} --create`",
+                    Printable(import.directory),
+                    ShellWord(options.directory)));
+  }
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   SKEP_ASSIGN_OR_RETURN(
       const auto entries,
@@ -190,6 +219,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Export& options) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
   SKEP_ASSIGN_OR_RETURN(const TableName name, ParseTableArgument(options.table));
   if (options.directory.empty()) return UsageError("the directory is empty; name one");
+  SKEP_RETURN_IF_ERROR(CheckIsNoFileName(name, options.directory));
   SKEP_ASSIGN_OR_RETURN(client::Session * session, run.session());
   const std::string directory = run.AbsolutePath(options.directory);
   SKEP_ASSIGN_OR_RETURN(const client::ExportSummary summary, session->ExportTable(name, directory));
