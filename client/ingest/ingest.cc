@@ -74,9 +74,13 @@ class Ingester {
     const absl::StatusOr<client::TableDescription> table = session_.GetTable(options_.table);
     if (ReasonOf(table.status()) == ErrorReason::kNoSuchTable) {
       if (options_.create) return absl::OkStatus();
+      constexpr std::string_view kEndings[] = {
+          "csv", "tsv", "json", "jsonl", "parquet", "orc", "avro"};
+      const bool is_file_name = std::ranges::count(kEndings, options_.table.table) > 0;
       return MakeError(ErrorReason::kNoSuchTable,
                        "there is no table " + options_.table.ToString() +
-                           "; --create makes it from the input's columns",
+                           (is_file_name ? "; name the table first, and then the files"
+                                         : "; --create makes it from the input's columns"),
                        MetadataOf(table.status()));
     }
     SKEP_RETURN_IF_ERROR(table.status());

@@ -41,8 +41,11 @@ struct ProductionPorts {
 
 absl::Status CheckEndpoint(const std::string& endpoint) {
   std::string shape = "give unix:/path/to/skepd.sock or HOST:PORT, or several with commas";
-  if (endpoint.find(':') == std::string::npos) shape += "; skepctl also takes ./DIRECTORY";
-  if (endpoint.rfind("unix:", 0) == 0) {
+  if (endpoint.find(':') == std::string::npos)
+    shape += "; skepctl also takes ./DIRECTORY, and so does skep.open_warehouse";
+  if (endpoint.starts_with("thrift://")) {
+    shape = "thrift:// is for engines and --metastore; " + shape;
+  } else if (endpoint.rfind("unix:", 0) == 0) {
     if (endpoint.size() > 5 && endpoint[5] == '/' && endpoint.size() < 5 + 108)
       return absl::OkStatus();
   } else if (size_t colon = endpoint.rfind(':');

@@ -8,40 +8,42 @@
 #include <fmt/format.h>
 
 #include "client/table/conditions.h"
-#include "storage/table/inspect/foreign_logs.h"
 #include "client/table/iceberg_table.h"
 #include "client/table/listing_recorder.h"
 #include "client/table/table_partitions.h"
 #include "client/table/unfinished_writes.h"
 #include "client/table/warehouse_check.h"
+#include "storage/base/parallel.h"
 #include "storage/base/quantities.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
-#include "storage/table/open_partition.h"
-#include "storage/table/inspect/skipped_files.h"
 #include "storage/format/orc/read/reader.h"
 #include "storage/fs/location.h"
 #include "storage/fs/root_markers.h"
 #include "storage/model/errors.h"
+#include "storage/model/properties/internal_keys.h"
 #include "storage/model/properties/ownership.h"
 #include "storage/model/remedy.h"
 #include "storage/model/values/partition_value.h"
-#include "storage/base/parallel.h"
+#include "storage/table/inspect/foreign_logs.h"
+#include "storage/table/inspect/skipped_files.h"
 #include "storage/table/inspect/unread_files.h"
+#include "storage/table/open_partition.h"
 #include "storage/table/record/file_verifier.h"
 #include "storage/table/record/foreign_writes.h"
 #include "storage/table/record/recorded_files.h"
 #include "storage/table/scan_options.h"
 #include "storage/table/source_errors.h"
-#include "storage/model/properties/internal_keys.h"
 
 namespace skep::client {
 namespace {
 
 absl::Status UnknownColumn(const TableInfo& table, const std::string& name) {
   return MakeError(ErrorReason::kInvalidRequest,
-                   fmt::format("{} has no column `{}`", table.name.ToString(), Printable(name)),
+                   fmt::format("{0} has no column `{1}`; `skepctl describe {0}` lists its columns",
+                               table.name.ToString(),
+                               Printable(name)),
                    {{"field", "columns"}, {"column", name}, {"table", table.name.ToString()}});
 }
 
@@ -362,8 +364,12 @@ absl::Status SnapshotScan::StartPartition() {
   return absl::OkStatus();
 }
 
-absl::Status SnapshotScan::ReportSuspects(const std::string& partition, WriteId next, const acid::Listing& suspects) const {
-  const auto is_issued = [&](const acid::AcidDir& dir) { return dir.name.max_write_id < next.value(); };
+absl::Status SnapshotScan::ReportSuspects(const std::string& partition,
+                                          WriteId next,
+                                          const acid::Listing& suspects) const {
+  const auto is_issued = [&](const acid::AcidDir& dir) {
+    return dir.name.max_write_id < next.value();
+  };
   if (!partition.empty() && !next.is_none() && std::ranges::any_of(suspects.dirs, is_issued))
     SKEP_RETURN_IF_ERROR(core_->ReportDamage(table_.name, partition, ""));
   if (table::FindUnissued(suspects, next) == nullptr) return absl::OkStatus();
@@ -399,8 +405,8 @@ void SnapshotScan::WarnOf(const table::UnreadFile& file, const std::string& part
   if (IsForeignLog(file) && !IsTransactional(table_.kind)) return;  // the table ignores it
   if (!CanBeRepaired() || IsForeignLog(file)) return scan_options_.warn(file.ToString());
   scan_options_.warn(fmt::format("{}. `{} --strays` takes it out of the table",
-                          file.ToString(),
-                          RepairCommand(table_.name, partition)));
+                                 file.ToString(),
+                                 RepairCommand(table_.name, partition)));
 }
 
 absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
@@ -417,7 +423,8 @@ absl::StatusOr<SnapshotScan::OpenedPartition> SnapshotScan::OpenPartition(
   const WriteId next = record ? record->next_write_id : WriteId();
   options.record = std::move(record);
   auto recorder = std::make_unique<ListingRecorder>(fs_);
-  auto [scan, suspects] = table::OpenPartition(*recorder, dir, write_ids_, visibility_, std::move(options));
+  auto [scan, suspects] =
+      table::OpenPartition(*recorder, dir, write_ids_, visibility_, std::move(options));
   if (absl::Status foreign = ReportSuspects(name, next, suspects); !foreign.ok()) scan = foreign;
   // The server may not have noticed yet that the root is gone.
   if (!scan.ok()) SKEP_RETURN_IF_ERROR(fs::CheckRootMarker(fs_, table_.root_marker));

@@ -13,9 +13,9 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/compact/input_check.h"
-#include "storage/table/record/replacement.h"
 #include "storage/model/errors.h"
 #include "storage/model/quote.h"
+#include "storage/table/record/replacement.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
 
@@ -33,11 +33,11 @@ absl::StatusOr<std::vector<std::string>> DirectoriesToRemove(fs::FileSystem& fs,
   SKEP_RETURN_IF_ERROR(table::MissingIfNotFound(listing.status(), dir));
   SKEP_ASSIGN_OR_RETURN(const table::Replacement replaced,
                         table::ProveReplacement(fs,
-                                                  dir,
-                                                  *listing,
-                                                  task.write_ids,
-                                                  VisibilityOf(task.table, task.txns),
-                                                  task.row.highest_write_id));
+                                                dir,
+                                                *listing,
+                                                task.write_ids,
+                                                VisibilityOf(task.table, task.txns),
+                                                task.row.highest_write_id));
   if (!replaced.unmerged.empty()) *unmerged = replaced.unmerged.front().problem;
   const std::string prefix = task.row.partition.empty() ? "" : task.row.partition + "/";
   for (const std::vector<acid::Removal>& round : replaced.rounds) {
@@ -68,9 +68,9 @@ std::string PinText(const state::Pin& pin) {
   // Of one that ended before the last start nothing but its id and its lease is kept.
   if (pin.open_time != Timestamp()) text += ", open since " + FormatRfc3339(pin.open_time);
   if (pin.ended) {
-    text += " (aborted by the server less than one lease ago)";
+    text += " (just aborted by the server, which its client may not know yet)";
   } else if (pin.every_table) {
-    text += ", which has not declared its tables since the server started";
+    text += " (it delays the cleaning of every table)";
   }
   return Printable(text);
 }

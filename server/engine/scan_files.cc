@@ -60,8 +60,7 @@ absl::Status DescribeEvents(fs::FileSystem& fs, const table::SourceFile& file, v
   for (const int32_t property : {lowest.bucket, highest.bucket}) {
     const auto decoded = acid::DecodeBucket(property);
     if (!decoded.ok() || decoded->bucket != file.bucket)
-      return table::CorruptError(file.path,
-                                 "has events of another bucket than its name says (D-5)");
+      return table::CorruptError(file.path, "has events of another bucket than its name says");
   }
   // Two transactions can delete the same row, so deletes may repeat an id.
   if (!deletes && lowest.original_write_id == highest.original_write_id &&

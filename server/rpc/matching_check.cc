@@ -55,7 +55,9 @@ std::string HarmOfMatching(const TableRow& table,
       stored, columns, columns, "", ColumnMatchingOf(table.format, table.properties));
   if (!before.ok()) return "";  // choosing a matching is how to make it readable
   const auto after = table::ColumnMapping::Make(stored, columns, columns, "", matching);
-  if (!after.ok()) return "`" + MetadataOf(after.status())["column"] + "` could not be matched";
+  if (!after.ok())
+    return "`" + MetadataOf(after.status())["column"] +
+           "` would get stored values that do not fit it";
   const std::set<std::string> dropped = DroppedColumnsOf(table.properties);
   for (size_t i = 0; i < columns.size(); ++i) {
     const std::string old_source = before->SourceOf(i), source = after->SourceOf(i);

@@ -66,6 +66,8 @@ absl::Status NoSuchTable(const TableName& table, std::string_view why) {
   std::string message = fmt::format("there is no table {}", table.ToString());
   message += why.empty() ? std::string("; `skepctl show tables` lists the tables")
                          : fmt::format(": {}", why);
+  if (why.empty() && table.database == "default")
+    message += ". For one in another database, write DATABASE.TABLE";
   return MakeError(ErrorReason::kNoSuchTable, message, {{"table", table.ToString()}});
 }
 

@@ -159,7 +159,8 @@ class Job {
   absl::Status PlanFiles() {
     if (plan_.type == CompactionType::kRebalance) {
       return MakeError(ErrorReason::kNotSupported,
-                       "an insert-only table cannot be rebalanced; use a major compaction",
+                       "an insert-only table cannot be rebalanced; use a major compaction to merge "
+                       "its files, or INSERT OVERWRITE with ORDER BY to sort its rows",
                        {{"what", "rebalance compaction"}});
     }
     SKEP_ASSIGN_OR_RETURN(manifest_,
@@ -401,7 +402,8 @@ class Job {
     };
     if (upgrades_) {
       SKEP_ASSIGN_OR_RETURN(
-          upgraded_, UpgradeRows(fs_, *inputs_, schedule_, merge_, rows_, installer_->scratch_dir()));
+          upgraded_,
+          UpgradeRows(fs_, *inputs_, schedule_, merge_, rows_, installer_->scratch_dir()));
       totals_ += upgraded_.totals;
       return Report();
     }

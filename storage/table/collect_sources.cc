@@ -8,22 +8,22 @@
 #include <fmt/format.h>
 
 #include "storage/acid/markers.h"
+#include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/base/transformed.h"
 #include "storage/format/orc/acid/acid_schema.h"
+#include "storage/fs/location.h"
 #include "storage/fs/walk_tree.h"
 #include "storage/model/errors.h"
 #include "storage/table/column_mapping.h"
 #include "storage/table/file_facts.h"
-#include "storage/base/parallel.h"
 #include "storage/table/first_layout.h"
 #include "storage/table/inspect/duplicate_files.h"
 #include "storage/table/inspect/unread_files.h"
 #include "storage/table/scan_cache.h"
 #include "storage/table/source_errors.h"
 #include "storage/table/sources.h"
-#include "storage/fs/location.h"
 
 namespace skep::table {
 namespace {
@@ -93,13 +93,14 @@ class Collector {
       if (kind == acid::FileKind::kBucket || kind == acid::FileKind::kOriginal)
         files.push_back({.path = fs::JoinPath(path, relative), .dir = dir});
     }
-    SKEP_RETURN_IF_ERROR(ParallelFor(fs::RequestLimit(dir_), files.size(), [&](size_t i) -> absl::Status {
-      SourceFile& file = files[i];
-      if (acid::IsStreamingDelta(dir)) {
-        SKEP_ASSIGN_OR_RETURN(file.logical_length, ReadFlushLength(fs_, file.path));
-      }
-      return LoadTail(file);
-    }));
+    SKEP_RETURN_IF_ERROR(
+        ParallelFor(fs::RequestLimit(dir_), files.size(), [&](size_t i) -> absl::Status {
+          SourceFile& file = files[i];
+          if (acid::IsStreamingDelta(dir)) {
+            SKEP_ASSIGN_OR_RETURN(file.logical_length, ReadFlushLength(fs_, file.path));
+          }
+          return LoadTail(file);
+        }));
     return files;
   }
 
@@ -150,7 +151,7 @@ class Collector {
   static absl::Status CheckMayBeEmpty(const SourceFile& file) {
     if (file.dir->kind != acid::DirKind::kDeleteDelta) return absl::OkStatus();
     return CorruptError(file.path,
-                        "an empty file in a delete delta (RW-7): no writer leaves one, and its "
+                        "an empty file in a delete delta: no writer leaves one, and its "
                         "deleted rows would reappear");
   }
 
@@ -168,13 +169,13 @@ class Collector {
     if (name.kind == acid::FileKind::kBucket) {
       return CorruptError(file.path,
                           "has neither the six ACID columns nor hive.acid.version: not a file of a "
-                          "full-ACID table (RW-2)");
+                          "full-ACID table");
     }
     const bool one_write_id = dir.name.min_write_id == dir.name.max_write_id;
     if (acid::IsAcidFormatByName(dir) || !one_write_id) {
       return MakeError(
           ErrorReason::kNotSupported,
-          fmt::format("{} holds plain rows where a full-ACID table has ACID events only (O-9). It "
+          fmt::format("{} holds plain rows where a full-ACID table has ACID events only. It "
                       "looks like a compacted insert-only table; give its DDL with --ddl FILE",
                       Printable(file.path)),
           {{"path", file.path}, {"what", "insert-only table"}});

@@ -61,7 +61,7 @@ absl::StatusOr<bool> ShowsFirstLayout(fs::FileSystem& fs, SourceFile& file, bool
   const orc::AcidStats counts = orc::AcidStatsOf(*file.tail).value_or(orc::AcidStats());
   if (file.holds_deletes()) {
     if (counts.updates > 0)
-      return CorruptError(file.path, "has update events, which no delete delta has (RW-7)");
+      return CorruptError(file.path, "has update events, which no delete delta has");
     return beside_originals ? NamesOriginalsAsHive2(fs, file) : false;
   }
   SKEP_ASSIGN_OR_RETURN(file.has_changes, HoldsChanges(fs, file));

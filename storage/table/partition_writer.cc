@@ -88,10 +88,10 @@ absl::StatusOr<std::string> PartitionWriter::MakeDirectory(acid::DirKind kind,
   const std::string path = fs::JoinPath(directory_, name);
   const auto there = fs_.Stat(path);
   if (there.ok()) {
-    return MakeError(ErrorReason::kAlreadyExists,
-                     fmt::format("{} already exists: a statement id can be used only once (W-2)",
-                                 Printable(path)),
-                     {{"name", path}});
+    return MakeError(
+        ErrorReason::kAlreadyExists,
+        fmt::format("{} already exists: a statement id can be used only once", Printable(path)),
+        {{"name", path}});
   }
   if (!absl::IsNotFound(there.status())) return there.status();
   SKEP_RETURN_IF_ERROR(fs_.CreateDirectories(path));
@@ -293,7 +293,7 @@ absl::Status PartitionWriter::WriteDeletes(WriteSummary* summary) {
   if (victims_.empty()) return absl::OkStatus();
   if (const std::optional<orc::AcidKey>& twice = deleted_twice_) {
     return MakeError(ErrorReason::kInvalidRequest,
-                     fmt::format("row ({},{},{}) is named twice in one statement (W-7)",
+                     fmt::format("row ({},{},{}) is named twice in one statement",
                                  twice->original_write_id,
                                  twice->bucket,
                                  twice->row_id),

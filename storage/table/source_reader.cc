@@ -106,8 +106,7 @@ class CheckedReader final : public SourceReader {
                           int64_t current,
                           int64_t row) {
     SKEP_RETURN_IF_ERROR(CheckOperation(operation, row));
-    if (!row_seen_ || key.bucket != last_.bucket)
-      SKEP_RETURN_IF_ERROR(CheckBucket(key, row));
+    if (!row_seen_ || key.bucket != last_.bucket) SKEP_RETURN_IF_ERROR(CheckBucket(key, row));
     // Equal keys only in what a minor compaction has merged, newest first (RW-8).
     const bool is_older = file_.holds_deletes() ? last_current_ >= current
                                                 : file_.first_layout && last_current_ > current;
@@ -127,7 +126,7 @@ class CheckedReader final : public SourceReader {
     if (file_.holds_deletes()) {
       if (operation == kDeleteOperation) return absl::OkStatus();
       return CorruptError(file_.path,
-                          fmt::format("row {} is an {} event in a delete delta (RW-7)",
+                          fmt::format("row {} is an {} event in a delete delta",
                                       row,
                                       operation == kInsertOperation ? "insert" : "update"));
     }
@@ -153,17 +152,15 @@ class CheckedReader final : public SourceReader {
       return Annotate(decoded.status(), fmt::format("{}, row {}", Printable(file_.path), row));
     }
     if (decoded->bucket == file_.bucket) return absl::OkStatus();
-    return CorruptError(file_.path,
-                        fmt::format("row {} is of bucket {}, in a file of bucket {} (D-5)",
-                                    row,
-                                    decoded->bucket,
-                                    file_.bucket));
+    return CorruptError(
+        file_.path,
+        fmt::format(
+            "row {} is of bucket {}, in a file of bucket {}", row, decoded->bucket, file_.bucket));
   }
 
   std::string OrderMessage(const orc::AcidKey& key, int64_t row) const {
     return fmt::format(
-        "row {} with row id ({},{},{}) follows ({},{},{}): rows of an ACID file ascend by row id "
-        "(RW-8)",
+        "row {} with row id ({},{},{}) follows ({},{},{}): rows of an ACID file ascend by row id",
         row,
         key.original_write_id,
         key.bucket,
@@ -198,7 +195,7 @@ absl::StatusOr<std::unique_ptr<SourceReader>> OpenSource(fs::FileSystem& fs,
     return CorruptError(file.path,
                         reader->is_acid() ? "holds ACID events where plain rows were expected: it "
                                             "was replaced while it was being read"
-                                          : "lacks the six ACID columns (RW-2)");
+                                          : "lacks the six ACID columns");
   }
   auto checked = std::make_unique<CheckedReader>(file, std::move(reader));
   SKEP_RETURN_IF_ERROR(checked->Start(read_options));

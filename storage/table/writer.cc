@@ -57,7 +57,7 @@ absl::Status CheckTarget(const WriteTarget& target) {
   if (target.statement_id < 0 || target.statement_id >= acid::kMaxStatements) {
     return Refuse(ErrorReason::kOperationNotAllowed,
                   target,
-                  fmt::format("a transaction writes a table with at most {} statements (N-7): "
+                  fmt::format("a transaction writes a table with at most {} statements; "
                               "commit and continue in another",
                               acid::kMaxStatements));
   }

@@ -135,7 +135,9 @@ absl::Status PrintReplication(Run& run,
     if ((table.outcome == ReplicaOutcome::kUnchanged && table.obstacles.empty()) ||
         (skipped && only_changes))
       continue;
-    text += fmt::format("{}: {}", table.name.ToString(), word);
+    const bool only_planned =
+        run.global().dry_run && !skipped && table.outcome != ReplicaOutcome::kUnchanged;
+    text += fmt::format("{}: {}{}", table.name.ToString(), only_planned ? "would be " : "", word);
     if (skipped) text += ", because " + Printable(table.reason);
     if (table.copied_files > 0)
       text += fmt::format(

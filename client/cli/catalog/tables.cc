@@ -166,7 +166,7 @@ absl::StatusOr<int> RunCommand(Run& run, const DropTable& options) {
                                ? "the view " + name.ToString()
                                : name.ToString() +
                                      (options.purge ? " with all its files in "
-                                                    : " from the registry; its files stay in ") +
+                                                    : " from the catalog; its files stay in ") +
                                      Printable(table.location);
   if (run.global().dry_run) {
     run.io().out << "would drop " << what << "\n";

@@ -83,6 +83,8 @@ std::string ErrorText(std::string_view what,
     connection += endpoint.find(',') != std::string_view::npos
                       ? " If all daemons are standbys, their logs say why none takes over."
                       : " A standby does not answer; list all daemons, with commas.";
+    if (endpoint.starts_with("unix:"))
+      connection += " To work without a server, give a directory, as in -e ./lake.";
     // gRPC reports only the last address of a name, and its IPv4 address may have answered.
     const bool refused = absl::StrContains(message, "Connection refused") &&
                          (endpoint.starts_with('[') || !absl::StrContains(message, "ipv6:"));

@@ -65,7 +65,8 @@ class Examination {
     if (const int64_t count = status_.pending_purge_count(); count > 0) {
       run_.Say(fmt::format(
           "note: dropped tables and partitions whose files are still there: {}; the cleaner "
-          "deletes them once no older transaction is open, and a lease after the abort of one",
+          "deletes them once no older transaction is open. If one is aborted, its client first "
+          "gets time to stop reading",
           count));
     }
     return std::move(findings_);

@@ -243,8 +243,8 @@ class Session:
         `schema` is a mapping such as {"id": "bigint"}, a schema of Arrow or Polars, or a frame, whose rows are not written.
         It includes the partition columns.
         """
-        if isinstance(schema, Mapping) and not hasattr(schema, "to_frame"):
-            if not all(isinstance(kind, str) for kind in schema.values()):
+        if isinstance(schema, str) or (isinstance(schema, Mapping) and not hasattr(schema, "to_frame")):
+            if isinstance(schema, str) or not all(isinstance(kind, str) for kind in schema.values()):
                 raise invalid('give a frame, its schema or Hive type names, such as {"id": "bigint"}', field="schema")
             columns = [(name.lower(), kind) for name, kind in schema.items()]
         else:

@@ -148,12 +148,16 @@ class Reconciler {
     const int64_t seq = known_.counters.seq.value();
     const bool has_time = options_.known_until != Timestamp();
     result_.report.push_back(
-        complete_ ? fmt::format("Nothing goes back: write batch {} was the last.", seq)
-                  : fmt::format("Everything is known up to write batch {}{}. Any later change that "
-                                "left no trace in the files, such as a rename, goes back. So does "
-                                "a move, unless --moved names it.",
-                                seq,
-                                has_time ? ", " + FormatRfc3339(options_.known_until) : ""));
+        complete_
+            ? fmt::format(
+                  "Nothing goes back: all changes were recovered, up to commit sequence {}.", seq)
+            : fmt::format("All changes were recovered up to {}. Any later change that "
+                          "left no trace in the files, such as a rename, goes back. So does "
+                          "a move, unless --moved names it.",
+                          has_time ? fmt::format("{} (commit sequence {})",
+                                                 FormatRfc3339(options_.known_until),
+                                                 seq)
+                                   : fmt::format("commit sequence {}", seq)));
     const auto answers_many = [](const Declaration& d) { return d.all || !d.tables.empty(); };
     if (newer_than_backup() && (answers_many(options_.aborted) || answers_many(options_.committed)))
       result_.report.push_back("Known outcomes stand; to override one, name its write id.");

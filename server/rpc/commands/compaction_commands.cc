@@ -20,7 +20,8 @@ absl::StatusOr<state::EnqueueCompaction> FromProto(const v1::EnqueueCompactionRe
   command.buckets = from.bucket_count();
   SKEP_ASSIGN_OR_RETURN(command.properties, FromProto(from.properties(), "properties"));
   command.initiator = from.initiator().empty() ? "manual" : from.initiator() + "-manual";
-  command.reason = "requested by " + (from.initiator().empty() ? "a client" : from.initiator());
+  command.reason =
+      from.initiator().empty() ? "requested by a client" : "requested from " + from.initiator();
   SKEP_ASSIGN_OR_RETURN(command.request, RequestKeyFromProto(from.request_id(), from.repeat()));
   return command;
 }

@@ -15,8 +15,8 @@
 #include "server/state/impl.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
-#include "storage/model/hive/clustering.h"
 #include "storage/model/catalog_json.h"
+#include "storage/model/hive/clustering.h"
 #include "storage/model/numbered_location.h"
 #include "storage/model/properties/known_properties.h"
 #include "storage/model/values/partition_value.h"
@@ -118,12 +118,7 @@ absl::StatusOr<OpenTxn*> CheckFirstWriter(
 
 absl::Status CheckNotAlteredSince(const TxnFacts& txn, const TableRow& table) {
   if (table.altered_seq <= txn.snapshot_seq) return absl::OkStatus();
-  return SnapshotTooOld(
-      txn.id,
-      table.name,
-      fmt::format("the table was altered at sequence {}, after the snapshot at {}",
-                  table.altered_seq.value(),
-                  txn.snapshot_seq.value()));
+  return SnapshotTooOld(txn.id, table.name, "the table was altered after the snapshot");
 }
 
 }  // namespace
@@ -138,10 +133,8 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveFor(const TxnFacts& txn,
         txn.id,
         name,
         fmt::format(
-            "the table was dropped at sequence {}, after the snapshot at {}{} (a table that now "
+            "the table was dropped after the snapshot{} (a table that now "
             "has this name is a different one)",
-            dropped->dropped_seq.value(),
-            txn.snapshot_seq.value(),
             readable ? "; it can still be read in that snapshot, but not locked or written" : ""));
   }
   const TableRow* table = registry.Find(name);
@@ -173,11 +166,9 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveAsOf(const TxnFacts& txn,
   if (table->created_seq <= txn.snapshot_seq) return table;
   return NoSuchTable(
       name,
-      fmt::format("it was created at sequence {}, after the snapshot of transaction {} "
-                  "at {}; read it in a new transaction",
-                  table->created_seq.value(),
-                  txn.id.value(),
-                  txn.snapshot_seq.value()));
+      fmt::format(
+          "it was created after the snapshot of transaction {}; read it in a new transaction",
+          txn.id.value()));
 }
 
 absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, Unit& unit) {

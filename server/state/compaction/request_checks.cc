@@ -42,18 +42,21 @@ absl::Status CheckOverrides(const TableRow& table, CompactionType type, Properti
     return TableMayNot(table.name,
                        "override properties in a compaction of",
                        "it is insert-only, so its files are joined as they are; set them on the "
-                       "table and use INSERT OVERWRITE");
+                       "table and use INSERT OVERWRITE, with ORDER BY to sort the rows");
   }
   for (const auto& one : overrides) {
     if (one.first == kRebalanceOrderProperty) {
       if (type != CompactionType::kRebalance)
-        return InvalidField("properties", "only a rebalance takes an order; choose that type");
+        return InvalidField("properties",
+                            "only a rebalance takes an order; choose the type rebalance, or sort "
+                            "with INSERT OVERWRITE and ORDER BY");
       SKEP_RETURN_IF_ERROR(ParseRowOrder(one.second, table.schema.columns).status());
       continue;
     }
     if (one.first == kTargetFileSizeProperty) {
       if (type != CompactionType::kRebalance)
-        return InvalidField("properties", "only a rebalance takes a file size; choose that type");
+        return InvalidField("properties",
+                            "only a rebalance takes a file size; choose the type rebalance");
       SKEP_RETURN_IF_ERROR(TargetFileSizeOf(overrides).status());
       continue;
     }

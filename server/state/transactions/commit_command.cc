@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "server/state/catalog/alterations.h"
+#include "server/state/catalog/definition_change.h"
 #include "server/state/catalog/loaded_files.h"
 #include "server/state/catalog/partition_directories.h"
 #include "server/state/errors.h"
@@ -23,7 +24,6 @@
 #include "storage/model/properties/stream_positions.h"
 #include "storage/model/properties/undone_writes.h"
 #include "storage/model/values/partition_value.h"
-#include "server/state/catalog/definition_change.h"
 
 namespace skep::state {
 
@@ -32,10 +32,10 @@ namespace {
 std::string_view Past(WriteOp op) {
   switch (op) {
     case WriteOp::kInsert:
-      return "inserted into";
+      return "added rows to";
     case WriteOp::kUpdate:
     case WriteOp::kDelete:
-      return "updated";
+      return "changed rows of";
     case WriteOp::kOverwrite:
     case WriteOp::kDrop:
       return "overwrote";
@@ -48,18 +48,15 @@ absl::Status LostAgainst(const TxnFacts& txn, const TableName& table, const Conf
   return MakeError(
       ErrorReason::kWriteConflict,
       fmt::format(
-          "transaction {} ({} of {}) has a write conflict: {} it at sequence {}, "
-          "after the snapshot of {} at {}; {} is aborted, run it again as a new transaction",
+          "transaction {0} ({1} of {2}) has a write conflict: {3} it after this one's snapshot; "
+          "{0} is aborted, run it again as a new transaction. To wait for other writers instead, "
+          "begin with that write, or in Python with txn.lock(table)",
           txn.id.value(),
           WriteOpName(conflict.own.op),
           resource,
           conflict.winner.is_none()
               ? "an operator accepted other files for"
-              : fmt::format("transaction {} {}", conflict.winner.value(), Past(conflict.theirs)),
-          conflict.seq.value(),
-          txn.id.value(),
-          txn.snapshot_seq.value(),
-          txn.id.value()),
+              : fmt::format("transaction {} {}", conflict.winner.value(), Past(conflict.theirs))),
       {{"txnId", txn.id.ToString()},
        {"table", table.ToString()},
        {"partition", conflict.own.partition},
@@ -109,7 +106,8 @@ absl::StatusOr<std::vector<TableId>> ResolveProperties(
     }
     SKEP_ASSIGN_OR_RETURN(const TableRow* row, s.ResolveFor(txn.row, property.table));
     SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(*row, "set properties of"));
-    SKEP_RETURN_IF_ERROR(CheckPropertyWriter(*row, property.key, &property.value, PropertyWriter::kCommit));
+    SKEP_RETURN_IF_ERROR(
+        CheckPropertyWriter(*row, property.key, &property.value, PropertyWriter::kCommit));
     if (property.key.starts_with(kStreamPositionPrefix))
       SKEP_RETURN_IF_ERROR(CheckStreamsMayResume(row->name, row->properties));
     SKEP_RETURN_IF_ERROR(CheckStreamNotUndone(row->name, row->properties, property.key));
@@ -482,9 +480,7 @@ absl::StatusOr<CommittedTxn> State::Commit(const CommitTxn& command, Now now, Un
   }
   if (txn->row.abort_only) {
     return TxnMayNot(
-        id,
-        "commit",
-        "an operator released one of its locks by force (R-22); abort it and run it again");
+        id, "commit", "an operator released one of its locks by force; abort it and run it again");
   }
   if (!command.after.is_none() && !s.IsCommitted(command.after)) {
     return TxnMayNot(

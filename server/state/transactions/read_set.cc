@@ -19,11 +19,13 @@ absl::Status NotSerializable(const TxnFacts& txn,
                              TxnId winner = {}) {
   return MakeError(
       ErrorReason::kWriteConflict,
-      fmt::format("transaction {0} is not serializable: it has read {1}, which {2} after its "
-                  "snapshot; {0} is aborted, run it again as a new transaction",
-                  txn.id.value(),
-                  ObjectName(table, partition),
-                  how),
+      fmt::format(
+          "transaction {} has a conflict and is aborted: it has read {}, which {} after its "
+          "snapshot; run it again as a new transaction. To wait for other writers instead, begin "
+          "it with a change of that table, or in Python with txn.lock(table)",
+          txn.id.value(),
+          ObjectName(table, partition),
+          how),
       {{"txnId", txn.id.ToString()},
        {"table", table.ToString()},
        {"partition", partition},

@@ -33,7 +33,7 @@ absl::Status CheckNothingGiven(const OpenTxn& txn) {
   return TxnMayNot(txn.row.id,
                    kFreshSnapshot,
                    "it already has a write id or a write-id list, so it may have read or written "
-                   "under the old snapshot (R-3); run it again as a new transaction");
+                   "under the old snapshot; run it again as a new transaction");
 }
 
 // The owner of a request that is granted now has no answer yet, and so no list.
@@ -42,7 +42,7 @@ absl::Status CheckNothingGivenBefore(const OpenTxn& txn) {
   return TxnMayNot(txn.row.id,
                    kFreshSnapshot,
                    "it was opened before the server restarted, and its earlier reads are not "
-                   "recorded (R-3); run it again as a new transaction");
+                   "recorded; run it again as a new transaction");
 }
 
 // An update or delete under SHARED_WRITE may have its row ids from another transaction. Only its
@@ -174,10 +174,8 @@ absl::StatusOr<ValidWriteIds> State::ValidWriteIdsOf(const GetValidWriteIds& com
       return SnapshotTooOld(
           command.txn,
           name,
-          fmt::format(
-              "files that it needs were cleaned at sequence {}, before the transaction named the "
-              "table (name all tables in the first call, or open it with all tables pinned)",
-              table->cleaned_seq.value()));
+          "files that it needs were cleaned before the transaction named the "
+          "table (name all tables in the first call, or open it with all tables pinned)");
     }
     tables.push_back(table);
   }

@@ -218,7 +218,11 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
       ColumnMapping::Make(stored, changed_.columns, changed_.columns, file.path, matching_);
   if (!after.ok()) {
     return RefuseFile(file.path,
-                      "column `" + MetadataOf(after.status())["column"] + "` could not be matched");
+                      "column `" + MetadataOf(after.status())["column"] +
+                          "` would get stored values that do not fit it" +
+                          (matching_ == ColumnMatching::kName
+                               ? ""
+                               : ", because columns are matched by their position"));
   }
   for (size_t i = 0; i < changed_.columns.size(); ++i) {
     const std::string& name = changed_.columns[i].name;

@@ -89,7 +89,8 @@ absl::Status AheadOfStore(const TableRow& table,
   if (const auto dir = acid::ParseDirName(name).value_or(std::nullopt))
     metadata["write_id"] = std::to_string(dir->max_write_id);
   const std::string message = fmt::format(
-      "{} is ahead of the store: {} {}. Unless you have a newer store to start skepd on",
+      "{} has writes that Skep does not know, and so is ahead of the store: {} {}. Unless you have "
+      "a newer store to start skepd on",
       table.name.ToString(),
       Printable(path),
       why);

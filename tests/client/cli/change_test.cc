@@ -661,8 +661,8 @@ TEST(SetProperties, SendsWhatIsSetAndRemovedAndShowsWhatThereIs) {
 TEST(DropTable, AsksAndDropsInATransaction) {
   ToolWorld world;
   EXPECT_EQ(world.Run({"drop", "table", "D.T"}, "yes\n"), kDone) << world.err;
-  EXPECT_EQ(world.err, "Drop d.t from the registry; its files stay in /w/t? [y/N] ");
-  EXPECT_EQ(world.out, "dropped d.t from the registry; its files stay in /w/t\n");
+  EXPECT_EQ(world.err, "Drop d.t from the catalog; its files stay in /w/t? [y/N] ");
+  EXPECT_EQ(world.out, "dropped d.t from the catalog; its files stay in /w/t\n");
   auto lock = world.server.RequestsOf<v1::AcquireLocksRequest>().at(0);
   EXPECT_EQ(lock.components(0).kind(), v1::LOCK_KIND_EXCLUSIVE);
   EXPECT_EQ(lock.components(0).resource().table(), "t");
@@ -674,7 +674,7 @@ TEST(DropTable, LeavesTheTableUnlessTold) {
   ToolWorld world;
   EXPECT_EQ(world.Run({"drop", "table", "d.t"}, "n\n"), kFailed);
   EXPECT_EQ(world.Run({"drop", "table", "d.t", "--dry-run"}), kDone);
-  EXPECT_EQ(world.out, "would drop d.t from the registry; its files stay in /w/t\n");
+  EXPECT_EQ(world.out, "would drop d.t from the catalog; its files stay in /w/t\n");
   EXPECT_EQ(world.Run({"drop", "table", "d.t", "--no-input"}), kUsage);
   EXPECT_TRUE(world.server.CallsOf<v1::OpenTransactionsRequest>().empty());
 }

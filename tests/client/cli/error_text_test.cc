@@ -44,7 +44,8 @@ TEST(ErrorText, SaysWhatFailedWhyAndWhatToTry) {
       ErrorText("status", absl::UnavailableError("connection refused"), kSocket, Detail::kShort),
       "skepctl: cannot status: UNAVAILABLE: connection refused. No answer from "
       "unix:/run/skep/skepd.sock: is skepd running there (systemctl status skepd)? To use another "
-      "server, give --endpoint. A standby does not answer; list all daemons, with commas.\n");
+      "server, give --endpoint. A standby does not answer; list all daemons, with commas. To work "
+      "without a server, give a directory, as in -e ./lake.\n");
 }
 
 TEST(ErrorText, AddsDetailsWhenAskedAndForOurOwnFaults) {

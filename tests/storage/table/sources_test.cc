@@ -164,7 +164,7 @@ TEST(CollectSources, RefusesFilesThatNoRuleExplains) {
        "delete_delta_0000003_0000003_0000/000000_0",
        "",
        ErrorReason::kNotSupported,
-       "O-9"},
+       "holds plain rows"},
       {"plain rows under an ACID name",
        "delta_0000003_0000003_0000/bucket_00000",
        "",

@@ -75,7 +75,7 @@ class ArchiveTest(ArchiveCase):
         self.create_and_archive("later")
         self.assertEqual(len(self.generations()), 1)
         self.lose_store(keep_archive=True)
-        self.assertRegex(self.restore(backup), r"Everything is known up to write batch \d+, 20\d\d-")
+        self.assertRegex(self.restore(backup), r"All changes were recovered up to 20\d\d-\S+ \(commit sequence \d+\)")
         self.assert_catalog_is_kept()
         self.assertIn("later", self.tables())
 

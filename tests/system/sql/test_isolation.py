@@ -17,7 +17,7 @@ class IsolationTest(SqlTest):
 
     def commits(self, session):
         error = session.communicate("COMMIT;")[1]
-        self.assertEqual("WRITE_CONFLICT" in error and "serializable" in error, session.returncode != 0, error)
+        self.assertEqual("WRITE_CONFLICT" in error and "it has read" in error, session.returncode != 0, error)
         return session.returncode == 0
 
     def race(self, begin, read, first_write, second_write):

@@ -1,0 +1,1 @@
+skep_python_tests(errors)
