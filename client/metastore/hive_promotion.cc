@@ -195,6 +195,9 @@ class HivePromotion {
       row.properties[kUnfinishedPromotionProperty] = c_.connection.uris;
     }
     SKEP_ASSIGN_OR_RETURN(const auto found, Inspect(table, txns));
+    const auto& marks = found.table().properties();
+    if (const auto mark = marks.find(kUpgradePendingProperty); mark != marks.end())
+      row.properties[kUpgradePendingProperty] = mark->second;
     v1::ReplicaChange change;
     change.set_kind(v1::ReplicaChange::KIND_PROMOTE);
     change.set_table_id(own_.at(row.name).id.value());

@@ -9,10 +9,12 @@ import subprocess
 from copy import deepcopy
 from datetime import UTC, datetime
 
+import pyorc
 from hive_types import ttypes as hive
 from test_follower import FollowerTest, contents
 
 from tests.support.harness import SKEPCTL, wait_for
+from tests.support.hive.hive_files import EVENT
 from tests.support.hive.metastore_harness import ROWS, ROWS_WITHOUT_SECOND, WITH_HIVE, names_in
 from tests.support.hive.metastore_servers import disconnect
 
@@ -398,6 +400,24 @@ class HalfMovedSite(CutoverTest):
             wait_for(lambda: "wait" not in self.try_ctl(*self.move("failback", "--dry-run")).stderr, "the cleaner")
         self.ctl(*self.move("failback"))
         self.assert_dump(self.root / "t", [*ROWS, NEW_ROW])
+
+
+class FilesOfHive2(CutoverTest):
+    def test_a_promoted_table_awaits_its_upgrade(self):
+        directory, table = self.define("t"), f"{self.db}.t"
+        for write_id, operation, value in (1, 0, "old"), (2, 1, "new"):
+            txn = self.begin()
+            self.hms.allocate_table_write_ids(hive.AllocateTableWriteIdsRequest(self.db, "t", [txn]))
+            (delta := directory / f"delta_{write_id:07}_{write_id:07}_0000").mkdir()
+            with (delta / "bucket_00000").open("wb") as file, pyorc.Writer(file, EVENT) as writer:
+                writer.write((operation, 1, 0, 0, write_id, (1, value)))
+            self.commit(txn)
+        self.ctl(*self.move("promote"))
+        self.assert_rows(table, [{"k": 1, "s": "new"}])
+        self.assertIn(f"compact {table} --upgrade", self.try_ctl("sql", f"INSERT INTO {table} VALUES (9, 'z')").stderr)
+        self.ctl("compact", self.db, "--upgrade")
+        self.insert(table, [NEW_ROW])
+        self.assert_rows(table, [{"k": 1, "s": "new"}, NEW_ROW])
 
 
 class Hive4Names(CutoverTest):
