@@ -285,6 +285,13 @@ absl::StatusOr<std::vector<std::string>> MetastoreClient::ListPartitionNames(
 absl::Status MetastoreClient::ForEachPartition(
     const TableName& table, const std::function<absl::Status(const Partition&)>& visit) {
   SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListPartitionNames(table));
+  return ForEachPartition(table, names, visit);
+}
+
+absl::Status MetastoreClient::ForEachPartition(
+    const TableName& table,
+    const std::vector<std::string>& names,
+    const std::function<absl::Status(const Partition&)>& visit) {
   for (size_t first = 0; first < names.size(); first += kBatch) {
     SKEP_ASSIGN_OR_RETURN(const auto batch, GetPartitions(table, BatchAt(std::span(names), first)));
     for (const Partition& partition : batch) SKEP_RETURN_IF_ERROR(visit(partition));

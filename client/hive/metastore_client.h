@@ -74,6 +74,9 @@ class MetastoreClient {
   // Fetches the partitions in batches, and stops at the first error of `visit`.
   absl::Status ForEachPartition(const TableName& table,
                                 const std::function<absl::Status(const Partition&)>& visit);
+  absl::Status ForEachPartition(const TableName& table,
+                                const std::vector<std::string>& names,
+                                const std::function<absl::Status(const Partition&)>& visit);
   absl::StatusOr<SQLAllTableConstraints> GetConstraints(const TableName& table);
   // Hive's own, by partition. The only name may be the empty one, which stands for the table.
   absl::StatusOr<std::map<std::string, std::vector<ColumnStatisticsObj>>> GetStatistics(
