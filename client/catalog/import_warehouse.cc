@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "client/catalog/export_table.h"
@@ -83,10 +84,29 @@ class WarehouseImport {
       by_usual_location_[UsualLocation(one.path)].push_back(one.path);
     for (const auto& [file, text] : options_.ddl) SKEP_RETURN_IF_ERROR(ReadDdl(file, text));
     SKEP_RETURN_IF_ERROR(ReadWriteIds());
+    FindAliases();
     std::erase_if(directories_, [&](const TableDirectory& one) {
       return one.status.ok() && !IsSelected(NameOf(one), options_.only);
     });
     return absl::OkStatus();
+  }
+
+  // Of the paths that links give one directory, the table is the one whose list or DDL is given,
+  // and else the real one. Under another name it would show its aborted writes.
+  void FindAliases() {
+    std::map<std::string, std::vector<const TableDirectory*>> paths;
+    for (const TableDirectory& one : directories_)
+      paths[fs_.Canonical(one.path).value_or(one.path)].push_back(&one);
+    for (const auto& group : paths) {
+      const TableDirectory* const table = std::ranges::max(group.second, {}, [&](const auto* one) {
+        return std::tuple(write_ids_.contains(NameOf(*one)),
+                          definitions_.contains(one->path),
+                          one->path == group.first);
+      });
+      for (const TableDirectory* one : group.second) {
+        if (one != table) aliases_[one->path] = table->path;
+      }
+    }
   }
 
   TableName NameOf(const TableDirectory& directory) const {
@@ -204,6 +224,14 @@ class WarehouseImport {
 
   // For a table that is not registered yet.
   absl::Status Complete(const TableName& name, RegisterSpec& spec) {
+    if (const auto table = aliases_.find(spec.location); table != aliases_.end()) {
+      return MakeError(ErrorReason::kInvalidRequest,
+                       Printable(spec.location) + " is the same directory as " +
+                           Printable(table->second) +
+                           ", which is taken as the table; remove the link, or leave this name "
+                           "out with --only",
+                       {{"field", "directory"}});
+    }
     if (!spec.definition) {
       SKEP_ASSIGN_OR_RETURN(const bool acid, table::HasAcidDirectory(fs_, spec.location));
       if (!acid) {
@@ -256,6 +284,7 @@ class WarehouseImport {
   std::map<std::string, ddl::CreateTable> definitions_;  // by directory
   std::map<std::string, TableDescription> registered_;   // by directory
   std::map<std::string, std::vector<std::string>> by_usual_location_;
+  std::map<std::string, std::string> aliases_;  // to the table's own path
   std::map<TableName, std::string> write_ids_;
   std::vector<ImportedTable> report_;
 };

@@ -11,11 +11,15 @@
 namespace skep::client {
 namespace {
 
+bool IsConvertible(const ddl::CreateTable& statement) {
+  return statement.format == FileFormat::kOrc && statement.bucketing.sorted_by.empty();
+}
+
 absl::Status MakeTransactional(ddl::CreateTable& statement) {
-  if (statement.format != FileFormat::kOrc || !statement.bucketing.sorted_by.empty()) {
+  if (!IsConvertible(statement)) {
     return MakeError(ErrorReason::kNotSupported,
-                     "only an unsorted ORC table can be converted in place; create a new table and "
-                     "use `skepctl load` or `skepctl ingest`",
+                     "only an unsorted ORC table can be converted in place; register it "
+                     "with CREATE EXTERNAL TABLE in its DDL, and copy it with CREATE TABLE AS",
                      {{"what", "conversion"}});
   }
   statement.external = false;
@@ -31,10 +35,14 @@ absl::Status MakeTransactional(ddl::CreateTable& statement) {
 
 absl::StatusOr<TableSpec> TableSpecOf(const ddl::CreateTable& statement) {
   if (!statement.transactional() && !statement.external) {
-    return MakeError(ErrorReason::kTableNotTransactional,
-                     "the table is not transactional ('transactional'='true' is missing in its "
-                     "TBLPROPERTIES); `skepctl register table --convert` makes it so",
-                     {{"table", statement.table}});
+    return MakeError(
+        ErrorReason::kTableNotTransactional,
+        std::string(
+            "the table is not transactional ('transactional'='true' is missing "
+            "in its TBLPROPERTIES); to take it as it is, write CREATE EXTERNAL TABLE in its DDL") +
+            (IsConvertible(statement) ? ", or convert it with `skepctl register table --convert`"
+                                      : ""),
+        {{"table", statement.table}});
   }
   SKEP_ASSIGN_OR_RETURN(const std::vector<Column> columns, ColumnsOfDdl(statement));
   return TableSpec{.name = {statement.database, statement.table},

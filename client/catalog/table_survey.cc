@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/acid/names.h"
 #include "storage/base/parallel.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
@@ -74,8 +75,14 @@ class UpkeepObserver final : public table::ScanObserver {
 
   void OnProblem(const absl::Status& problem) override {
     survey_.AddObstacle(problem);
-    if (!request_.definition && ReasonOf(problem) == ErrorReason::kNotSupported)
+    if (ReasonOf(problem) != ErrorReason::kNotSupported) return;
+    const std::string path = MetadataOf(problem)["path"];
+    if (!request_.definition) {
       survey_.obstacles.back().step = Step::kGiveDdl;
+    } else if (!path.empty() &&
+               acid::ParseFileName(fs::BaseName(path)).kind == acid::FileKind::kOther) {
+      survey_.obstacles.back().step = Step::kFixDirectory;
+    }
   }
 
   void OnPartition(const table::ScannedPartition& partition) override {

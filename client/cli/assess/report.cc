@@ -32,7 +32,7 @@ const std::map<Step, std::pair<const char*, const char*>>& StepNames() {
       {Step::kFixDirectory, {"fix-directory", "correct the directory"}},
       {Step::kFixProperties, {"fix-properties", "correct a property"}},
       {Step::kUpgrade, {"upgrade", "upgrade from Hive 2's layout"}},
-      {Step::kGiveDdl, {"give-ddl", "give the DDL"}},
+      {Step::kGiveDdl, {"give-ddl", "give or correct the DDL"}},
       {Step::kGiveLists, {"give-lists", "say what was committed"}},
       {Step::kMakeReadable, {"make-readable", "let Skep read it"}}};
   return *kNames;

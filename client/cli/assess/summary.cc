@@ -53,11 +53,12 @@ std::string DescribeMove(const Json& report) {
                                  Counted(std::ssize(report["crossingViews"]), "view")));
 }
 
-std::string IndentedBlock(const char* heading, const std::vector<std::string>& lines) {
-  constexpr size_t kMostLines = 4;
+std::string IndentedBlock(const char* heading, const std::vector<std::string>& lines, bool whole) {
+  const size_t shown = whole ? lines.size() : std::min<size_t>(lines.size(), 4);
   std::string text = lines.empty() ? "" : fmt::format("{}\n", heading);
-  for (size_t i = 0; i < std::min(lines.size(), kMostLines); ++i) text += "  " + lines[i] + "\n";
-  if (lines.size() > kMostLines) text += fmt::format("  and {} more\n", lines.size() - kMostLines);
+  for (size_t i = 0; i < shown; ++i) text += "  " + lines[i] + "\n";
+  if (lines.size() > shown)
+    text += fmt::format("  and {} more, which -o wide shows\n", lines.size() - shown);
   return text;
 }
 
@@ -131,9 +132,9 @@ std::string SummaryOf(const Json& report, bool all_obstacles) {
     if (!line.empty()) lines.emplace_back(line);
   }
   return text + DescribeMove(report) + "\n" +
-         IndentedBlock("Run in Hive:", report["hiveStatements"]) +
-         IndentedBlock("Add to the daemon's settings:", lines) +
-         IndentedBlock("Run, with the writers in Hive stopped:", report["commands"]);
+         IndentedBlock("Run in Hive:", report["hiveStatements"], all_obstacles) +
+         IndentedBlock("Add to the daemon's settings:", lines, all_obstacles) +
+         IndentedBlock("Run, with the writers in Hive stopped:", report["commands"], all_obstacles);
 }
 
 }  // namespace skep::cli

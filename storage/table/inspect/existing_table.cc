@@ -419,8 +419,8 @@ class ExistingTableScan {
                                              "engines cannot read it"
                                            : "files of Hive 2, which Trino cannot read",
                      UpgradeCommand(request_.name)));
-    if (writers_.first_layout && observer_ != nullptr)
-      observer_->OnProblem(UpgradeFirst(request_.name, "write to or serve"));
+    if (observer_ != nullptr)
+      observer_->OnProblem(MakeError(ErrorReason::kLegacyLayout, result_.notes.back()));
   }
 
   absl::Status CheckFiles() {

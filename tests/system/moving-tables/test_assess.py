@@ -92,6 +92,30 @@ class Assess(DaemonTest):
             self.ctl(*shlex.split(command)[1:])
         wait_for(lambda: self.try_ctl("sql", f"DELETE FROM {table['table']}").returncode == 0, "the upgrade")
 
+    def test_hive_2s_inserts_need_an_upgrade_for_trino(self):
+        self.root.mkdir()
+        self.writable_copy(self.fixture("hive2-written/a-inserts/table"), self.root / "old")
+        self.assertIn(f"skepctl compact {self.db}.old --upgrade", self.assess(self.root)["commands"])
+
+    def test_a_link_does_not_take_the_place_of_its_table(self):
+        (self.root / "current").symlink_to(self.unregistered("orders"))
+        lists = "--write-ids", self.file(f"{self.db}.orders:2:::2")
+        self.assess(self.root, *lists)
+        self.assertEqual(self.steps, {"current": ["fix-directory"], "orders": []})
+        self.try_ctl("import", self.root, *lists)
+        self.assertEqual(self.ctl("show", "tables", self.db, "-o", "name").split(), [f"{self.db}.orders"])
+        self.assert_rows(f"{self.db}.orders", [{"k": 0}])
+
+    def test_a_stray_file_and_a_plain_table_have_a_way_out(self):
+        (notes := self.unregistered("t") / "notes.txt").write_text("hello")
+        (self.root / "plain").mkdir()
+        ddl = "CREATE TABLE t (k int) STORED AS ORC TBLPROPERTIES ('transactional'='true');\nCREATE {} TABLE plain (k int) STORED AS RCFILE"
+        report = self.assess(self.root, "--ddl", self.file(ddl.format("")))
+        self.assertEqual(self.steps, {"t": ["fix-directory"], "plain": ["give-ddl"]})
+        self.assertTrue(report["tables"][0]["obstacles"][0]["why"].endswith("write CREATE EXTERNAL TABLE in its DDL"))
+        notes.unlink()
+        self.assertFalse(self.assess(self.root, "--ddl", self.file(ddl.format("EXTERNAL")))["needsWork"])
+
     def test_the_page_shows_hostile_names_as_text(self):
         source, warehouse, page = self.unregistered("t"), self.home / "<b>&warehouse", self.home / "report.html"
         for name in [*HOSTILE, os.fsdecode(b"\xff\xfe")]:
