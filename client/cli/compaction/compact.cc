@@ -47,9 +47,39 @@ struct Batch {
   std::vector<std::string> partitions;  // one empty name for an unpartitioned table
 };
 
+// The ranking reads no storage, so it does not know which partitions are due for a sort.
+absl::Status AddDueSorts(Run& run,
+                         const Targets& targets,
+                         const TableRow& table,
+                         std::vector<v1::CompactionNeed>& needs) {
+  if (PropertyIgnoreCase(table.properties, kClusterByProperty).empty()) return absl::OkStatus();
+  v1::ExplainCompactionRequest request;
+  *request.mutable_table() = ProtoName(table.name);
+  SKEP_ASSIGN_OR_RETURN(const auto explained, run.Call(request));
+  std::map<std::string, v1::CompactionNeed> sorts;
+  for (const auto& entry : explained.entries()) {
+    SKEP_ASSIGN_OR_RETURN(const bool has, targets.Has(table, entry.partition()));
+    if (!has || entry.decision() != v1::COMPACTION_TYPE_REBALANCE) continue;
+    v1::CompactionNeed& need = sorts[entry.partition()];
+    *need.mutable_table() = request.table();
+    need.set_partition(entry.partition());
+    need.set_due(entry.decision());
+    need.set_blocked_by(entry.blocked_by());
+  }
+  std::erase_if(needs, [&](const v1::CompactionNeed& need) {
+    return TableName{need.table().database(), need.table().table()} == table.name &&
+           sorts.contains(need.partition());
+  });
+  for (auto& [partition, need] : sorts) needs.push_back(std::move(need));
+  return absl::OkStatus();
+}
+
 // In the order of their costliest partitions.
 absl::StatusOr<std::vector<Batch>> DueBatches(Run& run, Targets& targets, const std::string& type) {
-  SKEP_ASSIGN_OR_RETURN(const auto needs, targets.Rank(run));
+  SKEP_ASSIGN_OR_RETURN(auto needs, targets.Rank(run));
+  for (const TableRow& table : targets.tables) {
+    SKEP_RETURN_IF_ERROR(targets.PassOver(run, table.name, AddDueSorts(run, targets, table, needs)));
+  }
   std::vector<Batch> batches;
   std::map<std::pair<TableName, std::string>, size_t> places;
   int64_t held = 0;

@@ -154,7 +154,13 @@ std::vector<CompactionRow> Compactions::List(const ListCompactions& command) con
   }
   ListCompactions filter = command;
   if (filter.partition) filter.partition = impl_->registry.DirectoryOf(table, *filter.partition);
-  return impl_->queue.List(filter, table);
+  std::vector<CompactionRow> rows = impl_->queue.List(filter, table);
+  for (CompactionRow& row : rows) {
+    if (row.type != CompactionType::kRebalance || row.state != CompactionState::kInitiated) continue;
+    const std::string who = NameWriterInTheWay(*impl_, row, WriteId(INT64_MAX));
+    if (!who.empty()) row.error = who;
+  }
+  return rows;
 }
 
 int64_t Compactions::compactions_read() const { return impl_->queue.looks(); }

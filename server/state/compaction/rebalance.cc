@@ -98,6 +98,14 @@ bool MayStartRebalance(const State::Impl& s, const CompactionRow& row, Timestamp
          std::ranges::none_of(s.queue.OfObject(row.table, row.partition), is_first);
 }
 
+std::string NameWriterInTheWay(const State::Impl& s, const CompactionRow& row, WriteId write_id) {
+  const OpenTxn* const other = FindWriterInTheWay(s, row, write_id, Timestamp::max());
+  if (other == nullptr) return "";
+  return fmt::format("transaction {} of {} may still write to the table",
+                     other->row.id.value(),
+                     OwnerText(other->row.client->user, other->row.client->host));
+}
+
 bool NeedsCompactionFirst(const State::Impl& s, const CompactionRow& row) {
   if (row.type != CompactionType::kRebalance || !s.options.trino.enabled ||
       s.queue.OfObject(row.table, row.partition).back().id != row.id)
@@ -133,12 +141,8 @@ absl::Status GiveWayIfOutdated(State::Impl& s, const CompactionRow& row, Now now
 absl::Status CommitRebalance(State::Impl& s, const CompactionRow& row, Now now, Unit& unit) {
   SKEP_RETURN_IF_ERROR(GiveWayIfOutdated(s, row, now, unit));
   const WriteId write_id = s.txns.Find(row.txn)->write_ids.Of(row.table);
-  if (const OpenTxn* const other = FindWriterInTheWay(s, row, write_id, Timestamp::max())) {
-    return MakeError(ErrorReason::kTxnOpen,
-                     fmt::format("transaction {} of {} may still write to the table",
-                                 other->row.id.value(),
-                                 OwnerText(other->row.client->user, other->row.client->host)));
-  }
+  if (const std::string who = NameWriterInTheWay(s, row, write_id); !who.empty())
+    return MakeError(ErrorReason::kTxnOpen, who);
   // For a transaction that turns to the table only now, with an older snapshot.
   s.marks.Record(row.table, row.partition, WriteOp::kUpdate, unit.seq(), row.txn);
   NoteRebalanced(s, row.table, write_id.value(), unit);

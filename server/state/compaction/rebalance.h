@@ -16,6 +16,8 @@ inline constexpr char kRebalancedIdsProperty[] = "_meta.rebalanced.write.ids";
 // For a queued one. It lets pass the transactions that are older than its request or than a minute,
 // which it would probably have to wait for at its end.
 bool MayStartRebalance(const State::Impl& s, const CompactionRow& row, Timestamp now);
+// A clause on a transaction that must end before a rebalance commits `write_id`, or nothing.
+std::string NameWriterInTheWay(const State::Impl& s, const CompactionRow& row, WriteId write_id);
 // Whether a major compaction must come first, because Trino fails on original files beside a base
 // that it cannot see.
 bool NeedsCompactionFirst(const State::Impl& s, const CompactionRow& row);

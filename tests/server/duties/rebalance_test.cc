@@ -110,6 +110,7 @@ TEST_F(RebalanceBesideWriters, ItStartsAfterOlderTransactionsThatMayWrite) {
   Ask();
   Work();
   EXPECT_EQ(Row().state, kInitiated);
+  EXPECT_THAT(Row().error, HasSubstr("transaction " + undecided.ToString()));
   Delete(undecided);
   Wait(std::chrono::seconds(12));
   EXPECT_EQ(Row().state, kReadyForCleaning);

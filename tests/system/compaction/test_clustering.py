@@ -64,6 +64,19 @@ class ByItself(ClusteringCase):
         self.assertTrue(self.sorts())
 
 
+class WithoutInitiator(ClusteringCase):
+    quick_settings = ("--store.reserve", "1MiB", "--initiator.enabled", "false", "--compactor.cluster-after", "0s")
+
+    def test_a_sort_is_due_once(self):
+        self.sql("CREATE TABLE t (k int, v string) PARTITIONED BY (p int) TBLPROPERTIES ('skep.cluster.by' = 'k')")
+        for p in (1, 2):
+            self.add(range(50), p=p)
+        self.ctl("compact", self.database, "--where", "p = 2", "--due", "--wait")
+        self.assertEqual([self.stored(f"WHERE p = {p}") == list(range(50)) for p in (1, 2)], [False, True])
+        done = self.try_ctl("compact", f"{self.table}/p=2", "--due")
+        self.assertIn("has nothing due", done.stdout + done.stderr)
+
+
 class OnRequest(ClusteringCase):
     def test_a_partition_waits_until_it_is_quiet(self):
         self.sql("CREATE TABLE t (k int, v string) TBLPROPERTIES ('skep.cluster.by' = 'k')")

@@ -37,7 +37,7 @@ class Following(ReplicaCase):
             self.assertEqual(self.assert_mirrored(), {"t": ("updated", files)}, kind)
         self.target.await_cleaning()
         self.assertEqual([path.name[:12] for path in self.target.place.glob("p=1/[bd]*")], ["base_0000004"])
-        self.assertEqual(self.target.operations(), ["REPLICATE"] * 5)
+        self.assertEqual(self.target.operations(), ["REPLICATE"] * 4)
         self.assertEqual([self.target.at(version) for version in (0, 1)], [self.at(1), self.at(2)])
         self.target.refused("received", "SELECT * FROM table_changes('t', 0, 1)")
         self.target.ctl("check", self.target.place)
