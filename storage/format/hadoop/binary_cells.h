@@ -11,6 +11,7 @@
 #include "storage/format/column_builder.h"
 #include "storage/format/hadoop/writable_input.h"
 #include "storage/format/stored_time.h"
+#include "storage/model/errors.h"
 
 namespace skep::format {
 
