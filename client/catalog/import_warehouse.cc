@@ -228,8 +228,7 @@ class WarehouseImport {
       return MakeError(ErrorReason::kInvalidRequest,
                        Printable(spec.location) + " is the same directory as " +
                            Printable(table->second) +
-                           ", which is taken as the table; remove the link, or leave this name "
-                           "out with --only",
+                           ", which is taken as the table; leave this name out with --only",
                        {{"field", "directory"}});
     }
     if (!spec.definition) {
