@@ -145,6 +145,21 @@ class HivePromotion {
     }
   }
 
+  absl::Status InspectAll(const HiveSnapshot& hive,
+                          const std::set<TableName>& names,
+                          Obstacles& obstacles) {
+    for (const TableName& name : names) {
+      const HiveTable& table = hive.tables().at(name);
+      const auto found = Inspect(table, hive.txns());
+      SKEP_RETURN_IF_ERROR(obstacles.Keep(found.status()));
+      if (!found.ok()) continue;
+      for (const std::string& note : found->notes()) c_.warn(name.ToString() + ": " + note);
+      promoted_.push_back({table.catalog.row});
+      last_write_ids_[name] = table.write_ids.ids.high;
+    }
+    return absl::OkStatus();
+  }
+
   // Refusals come here, where Hive's users do not notice them.
   absl::Status Check() {
     SKEP_ASSIGN_OR_RETURN(const auto round, c_.RunRound());
@@ -155,20 +170,15 @@ class HivePromotion {
     Obstacles obstacles;
     SKEP_ASSIGN_OR_RETURN(const std::set<TableName> names, Choose(round, hive, obstacles));
     SKEP_RETURN_IF_ERROR(CheckDatabase(/*sets_fences=*/!names.empty(), obstacles));
-    for (const TableName& name : names) {
-      const HiveTable& table = hive.tables().at(name);
-      const auto found = Inspect(table, hive.txns());
-      SKEP_RETURN_IF_ERROR(obstacles.Keep(found.status()));
-      if (!found.ok()) continue;
-      for (const std::string& note : found->notes()) c_.warn(name.ToString() + ": " + note);
-      promoted_.push_back({table.catalog.row});
-      last_write_ids_[name] = table.write_ids.ids.high;
-    }
+    SKEP_RETURN_IF_ERROR(InspectAll(hive, names, obstacles));
     ReportLateWrites(round, hive);
     SKEP_RETURN_IF_ERROR(WarnOfWayBack());
     SKEP_RETURN_IF_ERROR(WarnOfBrokenViews(c_, promoted_));
-    if (obstacles.ToStatus().ok()) return absl::OkStatus();
-    // The round and the server name only the first of each table.
+    return obstacles.ToStatus().ok() ? absl::OkStatus() : Refuse(obstacles);
+  }
+
+  // The round and the server name only the first obstacle of each table.
+  absl::Status Refuse(Obstacles& obstacles) {
     SKEP_ASSIGN_OR_RETURN(
         const auto surveys,
         SurveyMetastore({c_.fs, c_.session.impl().clock()}, c_.metastore, c_.options.tables));
@@ -281,12 +291,8 @@ class HivePromotion {
     return SetMark(c_.session, table.name, kUnfinishedPromotionProperty, c_.connection.uris);
   }
 
-  // An interrupted failback may have left a promoted table without its fence. Release 0.5.0 left
-  // one that is not sealed, and from whose write ids Skep's own go on.
-  absl::Status RenewFences() {
-    SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
-    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
-    if (!c_.options.dry_run) SKEP_RETURN_IF_ERROR(DropTrials(c_));
+  // Returns the tables whose fences must be defined anew.
+  absl::StatusOr<std::vector<TableInfo>> ReviewFences() {
     SKEP_ASSIGN_OR_RETURN(const auto fences, FindFences(c_, owner_));
     std::vector<TableInfo> renewed;
     for (const auto& [name, table] : own_) {
@@ -304,6 +310,16 @@ class HivePromotion {
         SKEP_RETURN_IF_ERROR(PartWriteIds(table, fence->second));
       }
     }
+    return renewed;
+  }
+
+  // An interrupted failback may have left a promoted table without its fence. Release 0.5.0 left
+  // one that is not sealed, and from whose write ids Skep's own go on.
+  absl::Status RenewFences() {
+    SKEP_ASSIGN_OR_RETURN(const auto txn, c_.Begin());
+    SKEP_ASSIGN_OR_RETURN(own_, ListChosen(c_.session, c_.options.tables));
+    if (!c_.options.dry_run) SKEP_RETURN_IF_ERROR(DropTrials(c_));
+    SKEP_ASSIGN_OR_RETURN(const std::vector<TableInfo> renewed, ReviewFences());
     if (!renewed.empty() && !c_.options.dry_run)
       SKEP_RETURN_IF_ERROR(DefineInHive(c_, *txn, renewed, owner_, HiveGets::kSealedFence));
     return txn->Commit();

@@ -162,7 +162,7 @@ class MetastoreSurvey {
     };
     const std::lock_guard lock(mutex_);
     const MonoTime began = context_.clock.MonoNow();
-    const absl::Status read = metastore_.ForEachPartition(row.name, table.partition_names, check);
+    absl::Status read = metastore_.ForEachPartition(row.name, table.partition_names, check);
     survey.elapsed += context_.clock.MonoNow() - began;
     if (absl::IsUnavailable(read)) return read;
     if (!read.ok()) survey.AddObstacle(read);

@@ -41,22 +41,13 @@ class MetastoreImport {
       : session_(session), metastore_(connection), only_(std::move(only)), dry_run_(dry_run) {}
 
   absl::StatusOr<std::vector<ImportedTable>> Run() {
-    SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
-    for (const TableDescription& table : known) {
-      registered_.emplace(table.name, table);
-      if (table.kind != TableKindName(TableKind::kExternal) && !table.location.empty())
-        exclusive_.emplace(table.location, table.name);
-    }
+    SKEP_RETURN_IF_ERROR(ListRegistered());
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> databases, metastore_.ListDatabases());
     for (const std::string& database : databases) SKEP_RETURN_IF_ERROR(ReadDatabase(database));
     SKEP_RETURN_IF_ERROR(CopyTables());
     if (dry_run_) SKEP_RETURN_IF_ERROR(NameOtherObstacles());
     SKEP_RETURN_IF_ERROR(CopyFunctions());
-    if (only_.empty()) {
-      SKEP_ASSIGN_OR_RETURN(const std::set<std::string> others, metastore_.ListOtherObjects());
-      for (const std::string& name : others)
-        report_.push_back({name, "", Outcome::kSkipped, "Skep keeps none"});
-    }
+    if (only_.empty()) SKEP_RETURN_IF_ERROR(NoteOtherObjects());
     if (report_.empty()) {
       return absl::NotFoundError(only_.empty() ? "the metastore has no tables"
                                                : "no table of the metastore matches the patterns");
@@ -71,6 +62,23 @@ class MetastoreImport {
     TableImport table;
     ImportedTable* entry;
   };
+
+  absl::Status ListRegistered() {
+    SKEP_ASSIGN_OR_RETURN(const std::vector<TableDescription> known, session_.ListTables());
+    for (const TableDescription& table : known) {
+      registered_.emplace(table.name, table);
+      if (table.kind != TableKindName(TableKind::kExternal) && !table.location.empty())
+        exclusive_.emplace(table.location, table.name);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status NoteOtherObjects() {
+    SKEP_ASSIGN_OR_RETURN(const std::set<std::string> others, metastore_.ListOtherObjects());
+    for (const std::string& name : others)
+      report_.push_back({name, "", Outcome::kSkipped, "Skep keeps none"});
+    return absl::OkStatus();
+  }
 
   // Creates the database if any of it is selected, and notes its tables.
   absl::Status ReadDatabase(const std::string& name) {

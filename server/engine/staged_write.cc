@@ -257,6 +257,15 @@ class WriteFinisher {
   std::set<std::tuple<std::string, int32_t, int32_t>> taken_;
 };
 
+absl::Status OpenStaging(fs::FileSystem& fs, StagedWrite& write) {
+  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(write.scratch));
+  if (write.directory.empty()) {
+    SKEP_ASSIGN_OR_RETURN(write.directory, fs::CreateSecretDirectory(fs, write.scratch));
+  }
+  SKEP_ASSIGN_OR_RETURN(const std::string marker, StagedPath(fs, write, table::kOpenMarker));
+  return fs.Stat(marker).ok() ? absl::OkStatus() : fs::WriteSmallFile(fs, marker, "");
+}
+
 absl::Status CheckOperation(const v1::FinishWriteRequest& request, WriteOp op, TableKind kind) {
   const bool deletes = op == WriteOp::kUpdate || op == WriteOp::kDelete;
   if (op == WriteOp::kDrop || (deletes && !HasRowIds(kind)))
@@ -277,13 +286,7 @@ absl::StatusOr<v1::BeginWriteResponse> BeginWrite(const EngineCall& call,
     SKEP_RETURN_IF_ERROR(CheckUnwritten(call, write, {""}));
   const Properties& properties = write.table.row.properties;
   SKEP_ASSIGN_OR_RETURN(const orc::WriterOptions options, orc::WriterOptionsOf(properties));
-  fs::FileSystem& fs = call.dependencies.fs;
-  SKEP_RETURN_IF_ERROR(fs.CreateDirectories(write.scratch));
-  if (write.directory.empty()) {
-    SKEP_ASSIGN_OR_RETURN(write.directory, fs::CreateSecretDirectory(fs, write.scratch));
-  }
-  SKEP_ASSIGN_OR_RETURN(const std::string marker, StagedPath(fs, write, table::kOpenMarker));
-  if (!fs.Stat(marker).ok()) SKEP_RETURN_IF_ERROR(fs::WriteSmallFile(fs, marker, ""));
+  SKEP_RETURN_IF_ERROR(OpenStaging(call.dependencies.fs, write));
 
   v1::BeginWriteResponse response;
   wire::ToProto(write.table, response.mutable_table());

@@ -48,6 +48,18 @@ std::vector<LockRow> ReadLocksOn(const state::State& state, const TableName& tab
   return locks;
 }
 
+absl::StatusOr<std::optional<table::TrinoMisread>> PrepareForTrino(
+    fs::FileSystem& fs,
+    const std::string& dir,
+    const acid::Listing& listing,
+    const WriteIdSnapshot& write_ids,
+    const acid::Visibility& visibility) {
+  // Skep's own writers have seen to this, but not Hive or a replication.
+  if (table::HasValidBase(listing, EverythingVisible()) && !table::HasValidBase(listing, write_ids))
+    SKEP_RETURN_IF_ERROR(table::AddPlaceholderBase(fs, dir, listing));
+  return table::FindTrinoMisread(fs, dir, listing, write_ids, visibility);
+}
+
 bool ChangesRowsOf(const state::State& state, TxnId txn, const TableName& table) {
   return std::ranges::any_of(
       state.Locks({.txn = txn, .limit = INT64_MAX}), [&](const LockRow& lock) {
@@ -241,12 +253,8 @@ absl::Status ReadGuard::Check(Scan scan) {
     SKEP_ASSIGN_OR_RETURN(const acid::Listing listing, ListAndVerify(scan.now, record));
     if (scan.reader == Reader::kHive) return absl::OkStatus();
     const std::string dir = PartitionDirectory(table.location, partition);
-    // Skep's own writers have seen to this, but not Hive or a replication.
-    if (table::HasValidBase(listing, EverythingVisible()) &&
-        !table::HasValidBase(listing, scan.write_ids))
-      SKEP_RETURN_IF_ERROR(table::AddPlaceholderBase(fs_, dir, listing));
     SKEP_ASSIGN_OR_RETURN(found[task.index],
-                          table::FindTrinoMisread(fs_, dir, listing, scan.write_ids, visibility));
+                          PrepareForTrino(fs_, dir, listing, scan.write_ids, visibility));
     if (remembers && !found[task.index]) NotePassed(scan, partition, began);
     return absl::OkStatus();
   }));

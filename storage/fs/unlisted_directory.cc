@@ -14,7 +14,7 @@ absl::StatusOr<std::string> CreateSecretDirectory(FileSystem& fs, const std::str
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(unlisted));
   SKEP_RETURN_IF_ERROR(RemoveModeBits(fs, unlisted, 0777 & ~kUnlistedMode));
   std::random_device device;  // the numbers of a Random can be foreseen from earlier ones
-  const std::string secret = JoinPath(
+  std::string secret = JoinPath(
       unlisted, fmt::format("{:08x}{:08x}{:08x}{:08x}", device(), device(), device(), device()));
   SKEP_RETURN_IF_ERROR(fs.CreateDirectories(secret));
   SKEP_ASSIGN_OR_RETURN(const Permissions wanted, fs.GetPermissions(parent));

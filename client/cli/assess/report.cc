@@ -22,7 +22,7 @@ using client::Upkeep;
 
 // The names are for programs, and must not change.
 const std::map<Step, std::pair<const char*, const char*>>& StepNames() {
-  static const auto* const kNames = new std::map<Step, std::pair<const char*, const char*>>{
+  static const auto* const names = new std::map<Step, std::pair<const char*, const char*>>{
       {Step::kNone, {"none", "leave it in Hive"}},
       {Step::kStopWriters, {"stop-writers", "stop the writers"}},
       {Step::kFinishCompactions, {"finish-compactions", "let Hive's compactor finish"}},
@@ -35,7 +35,7 @@ const std::map<Step, std::pair<const char*, const char*>>& StepNames() {
       {Step::kGiveDdl, {"give-ddl", "give or correct the DDL"}},
       {Step::kGiveLists, {"give-lists", "say what was committed"}},
       {Step::kMakeReadable, {"make-readable", "let Skep read it"}}};
-  return *kNames;
+  return *names;
 }
 
 constexpr std::pair<const char*, int64_t Upkeep::*> kUpkeepFields[] = {
@@ -247,7 +247,8 @@ void AddPlan(const client::Assessment& assessment, const Assess& options, Json& 
       const std::string all = " " + ShellWord(name + ".*");
       if (is_valid) followed += all;
       if (assessment.can_promote && !totals.in_way.empty()) continue;
-      if (assessment.can_promote) commands.push_back("skepctl promote" + all + flags);
+      if (assessment.can_promote)
+        commands.push_back(fmt::format("skepctl promote{}{}", all, flags));
       commands.insert(commands.end(), totals.upgrades.begin(), totals.upgrades.end());
     }
   }

@@ -101,7 +101,7 @@ std::vector<std::pair<std::string, std::string>> DescribeUpkeep(const Json& repo
                    FormatBytes(totals["leftoverBytes"]))},
       {"small files", fmt::format("{} of {}", totals["smallFiles"].dump(), totals["files"].dump())},
       {"misread by Trino", Counted(totals["misreadPartitions"], "partition")}};
-  if (report["hiveVersion"] == "") {
+  if (report["hiveVersion"].get<std::string>().empty()) {
     lines.emplace_back("transactions",
                        "unknown, and aborted writes count unless --write-ids names them");
     return lines;

@@ -200,6 +200,26 @@ absl::StatusOr<bool> AddObstacles(Run& run,
   return found;
 }
 
+bool MayPassInFollowing(const absl::Status& error) {
+  return MayPassInReplication(error) || ReasonOf(error) == ErrorReason::kStorageUnreadable ||
+         ReasonOf(error) == ErrorReason::kMetastoreFailed;
+}
+
+// `skipped` has the reasons that were given before. The first round lists its tables anyway.
+void WarnOfRound(Run& run,
+                 const std::vector<client::ReplicatedTable>& tables,
+                 bool first,
+                 std::map<TableName, std::string>& skipped) {
+  for (const client::ReplicatedTable& table : tables) {
+    if (!table.warning.empty()) run.Warn(table.name.ToString() + ": " + table.warning);
+    if (table.outcome != ReplicaOutcome::kSkipped) {
+      skipped.erase(table.name);
+    } else if (std::exchange(skipped[table.name], table.reason) != table.reason && !first) {
+      run.Warn(table.name.ToString() + " is skipped, because " + Printable(table.reason));
+    }
+  }
+}
+
 // Between its rounds, the follower has to keep its transactions in Hive open.
 absl::StatusOr<int> FollowMetastore(Run& run,
                                     const Replicate& options,
@@ -225,27 +245,13 @@ absl::StatusOr<int> FollowMetastore(Run& run,
         const bool has_obstacles,
         replication.dry_run ? AddObstacles(run, metastore, choice, tables) : false);
     is_left_behind = has_obstacles || std::ranges::any_of(tables, client::IsLeftBehind);
-    for (const client::ReplicatedTable& table : tables) {
-      if (!table.warning.empty()) run.Warn(table.name.ToString() + ": " + table.warning);
-      if (table.outcome != ReplicaOutcome::kSkipped) {
-        skipped.erase(table.name);
-      } else if (std::exchange(skipped[table.name], table.reason) != table.reason && !first) {
-        run.Warn(table.name.ToString() + " is skipped, because " + Printable(table.reason));
-      }
-    }
+    WarnOfRound(run, tables, first, skipped);
     return PrintReplication(run, tables, !first);
   };
-  if (options.every.empty() || replication.dry_run) {
-    SKEP_RETURN_IF_ERROR(step());
-    return is_left_behind ? kProblemsFound : kDone;
-  }
-  const auto may_pass = [](const absl::Status& error) {
-    return MayPassInReplication(error) || ReasonOf(error) == ErrorReason::kStorageUnreadable ||
-           ReasonOf(error) == ErrorReason::kMetastoreFailed;
-  };
-  SKEP_RETURN_IF_ERROR(RepeatEvery(
-      run, std::min<std::chrono::milliseconds>(interval, std::chrono::seconds(1)), step, may_pass));
-  return kDone;
+  const bool once = options.every.empty() || replication.dry_run;
+  const auto pause = std::min<std::chrono::milliseconds>(interval, std::chrono::seconds(1));
+  SKEP_RETURN_IF_ERROR(once ? step() : RepeatEvery(run, pause, step, MayPassInFollowing));
+  return once && is_left_behind ? kProblemsFound : kDone;
 }
 
 void WarnOfHolds(Run& run, const client::TableInfo& promoted) {

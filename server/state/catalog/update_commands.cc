@@ -212,8 +212,7 @@ absl::StatusOr<TableInfo> Catalog::UpdateTable(const TableName& name,
                                                const ChangeTable& command,
                                                Now now,
                                                Unit& unit) {
-  const Registry& registry = impl_->registry;
-  const TableRow* found = registry.Find(name);
+  const TableRow* found = impl_->registry.Find(name);
   if (found == nullptr) return NoSuchTable(name);
   SKEP_ASSIGN_OR_RETURN(TableRow table,
                         WithProperties(*found,
@@ -225,11 +224,11 @@ absl::StatusOr<TableInfo> Catalog::UpdateTable(const TableName& name,
   if (command.definition || command.inherited || update.rewrite ||
       !update.add_constraints.empty() || !update.drop_constraints.empty())
     SKEP_RETURN_IF_ERROR(CheckOwnerMayWrite(*found, "alter"));
-  SKEP_RETURN_IF_ERROR(ApplyUpdate(registry, update, table));
+  SKEP_RETURN_IF_ERROR(ApplyUpdate(impl_->registry, update, table));
   SKEP_RETURN_IF_ERROR(command.definition ? Redefine(*impl_, *command.definition, table)
                                           : CheckLayoutHolds(*found, table));
   SKEP_RETURN_IF_ERROR(CheckOrdersStillFit(*found, table));
-  SKEP_RETURN_IF_ERROR(CheckNamedPartitions(registry, table, command));
+  SKEP_RETURN_IF_ERROR(CheckNamedPartitions(impl_->registry, table, command));
   std::vector<std::string> notes = ApplyDefinitionRules(found, table, {command.inherited});
   PartWriteIdsIfMarked(*impl_, *found, table, unit);
   impl_->recorder.AddFileChanges(table.id, command.file_changes);

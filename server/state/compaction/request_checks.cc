@@ -26,7 +26,7 @@ absl::Status CheckRebalance(const TableRow& table, int32_t buckets) {
                         fmt::format("is {}; use 1 to {}", buckets, kMaxRebalanceBuckets));
   }
   const absl::Status status = CheckMayRebalance(table);
-  if (status.ok()) return status;
+  if (status.ok()) return absl::OkStatus();
   return TableMayNot(table.name,
                      "rebalance",
                      MessageOf(status) +

@@ -43,7 +43,8 @@ class WritableInput {
   // A first byte from -112 on is the value. A lower one gives the sign and the size of what
   // follows.
   int64_t VInt() {
-    const int64_t first = static_cast<int8_t>(Unsigned(1));
+    const auto byte = static_cast<int64_t>(Unsigned(1));
+    const int64_t first = byte < 128 ? byte : byte - 256;
     if (first >= -112) return first;
     return static_cast<int64_t>(first >= -120 ? Unsigned(-112 - first) : ~Unsigned(-120 - first));
   }

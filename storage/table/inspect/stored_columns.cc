@@ -206,10 +206,11 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
   if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
   seen_.push_back(stored);
   const std::vector<Column>& old_columns = table_.schema.columns;
-  if (changed_.columns.size() != old_columns.size() && LastColumnTakesRest()) {
-    return RefuseFile(file.path, "the last column takes the rest of each line");
-  }
-  SKEP_ASSIGN_OR_RETURN(const std::string harm, HarmToBinaryRcFile(table_, changed_));
+  SKEP_ASSIGN_OR_RETURN(
+      const std::string harm,
+      changed_.columns.size() != old_columns.size() && LastColumnTakesRest()
+          ? absl::StatusOr<std::string>("the last column takes the rest of each line")
+          : HarmToBinaryRcFile(table_, changed_));
   if (!harm.empty()) return RefuseFile(file.path, harm);
   SKEP_ASSIGN_OR_RETURN(
       const auto before,
