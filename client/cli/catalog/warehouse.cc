@@ -24,6 +24,7 @@
 #include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
+#include "storage/fs/location.h"
 #include "storage/model/errors.h"
 #include "storage/model/remedy.h"
 
@@ -132,6 +133,21 @@ absl::Status WritePage(const std::string& path, const std::string& text) {
                    {{"path", path}});
 }
 
+// Readers would take the page for a file of the table.
+absl::Status CheckIsInNoTable(fs::FileSystem& fs,
+                              const std::string& page,
+                              const client::Assessment& assessment) {
+  const Place place = fs::Locate(fs, page);
+  for (const client::TableSurvey& table : assessment.tables) {
+    if (table.location.empty() || fs::IsUri(table.location) ||
+        !fs::Locate(fs, table.location).Holds(place))
+      continue;
+    return UsageError(Printable(page) + " is in the directory of " +
+                      Printable(table.name.ToString()) + "; give --html a file elsewhere");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const Assess& given) {
@@ -151,6 +167,8 @@ absl::StatusOr<int> RunCommand(Run& run, const Assess& given) {
   SKEP_ASSIGN_OR_RETURN(const client::Assessment assessment, AssessSource(run, options));
   if (assessment.tables.empty())
     return absl::NotFoundError(options.only.empty() ? "found no table" : "no table matches --only");
+  if (!options.html.empty())
+    SKEP_RETURN_IF_ERROR(CheckIsInNoTable(run.io().fs, options.html, assessment));
   const Json report = MakeReport(assessment, options, run.io().clock.Now());
   const Output output = run.global().OutputOr(Output::kTable);
   const std::string summary = SummaryOf(report, /*all_obstacles=*/output == Output::kWide);

@@ -116,6 +116,12 @@ class Assess(DaemonTest):
         notes.unlink()
         self.assertFalse(self.assess(self.root, "--ddl", self.file(ddl.format("EXTERNAL")))["needsWork"])
 
+    def test_the_page_goes_into_no_table(self):
+        table = self.unregistered("t")
+        self.fails("give --html a file elsewhere", "assess", self.root, "--html", table / "report.html")
+        self.ctl("assess", self.root, "--html", self.root / "report.html")
+        self.assertEqual(list(self.root.rglob("*.html")), [self.root / "report.html"])
+
     def test_the_page_shows_hostile_names_as_text(self):
         source, warehouse, page = self.unregistered("t"), self.home / "<b>&warehouse", self.home / "report.html"
         for name in [*HOSTILE, os.fsdecode(b"\xff\xfe")]:
