@@ -70,6 +70,7 @@ done < "$here/externals.txt"
 while IFS= read -r hit; do
   [[ "$hit" == server/metastore/queue_table.cc:* ]] && continue  # on Hive's database, not on the store
   [[ "$hit" == client/metastore/fence.cc:* ]] && continue  # the text of a view in Hive
+  [[ "$hit" == storage/format/hadoop/hadoop_format.cc:* ]] && continue  # advice in an error
   fail "SQL outside storage/meta: $hit"
 done < <(grep -rnE '"(SELECT|INSERT INTO|UPDATE|DELETE FROM|CREATE TABLE|PRAGMA) ' --include='*.h' --include='*.cc' \
            storage server client proto 2>/dev/null | grep -vE '^storage/meta/|^client/ddl/|^client/sql/|^client/cli/|^client/examples/' || true)

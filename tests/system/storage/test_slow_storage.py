@@ -77,7 +77,7 @@ class ChecksOnDemand(SlowStorageTest):
         self.start_daemon()
         insert = ("sql", "INSERT INTO parted VALUES (3, 3)")
         self.fails("TABLE_AHEAD_OF_STORE", *insert)
-        wait_for(lambda: "default.parted is ahead" in (self.home / "log").read_text(), "the sweeper")
+        wait_for(lambda: "default.parted has writes that Skep does not know" in (self.home / "log").read_text(), "the sweeper")
         del self.server.objects[stray]
         wait_for(lambda: self.try_ctl(*insert).returncode == 0, "the next check")
 
@@ -91,7 +91,7 @@ class ChecksOnDemand(SlowStorageTest):
         self.start_daemon()
         self.ctl("sql", f"BEGIN; INSERT INTO {table} VALUES (2, 2); ROLLBACK")
         self.server.faults.clear()
-        wait_for(lambda: f"{table} is ahead" in (self.home / "log").read_text(), "the sweeper")
+        wait_for(lambda: f"{table} has writes that Skep does not know" in (self.home / "log").read_text(), "the sweeper")
         self.assertIn("was not written by the transaction that got write id 2",
                       self.fails(f"`skepctl repair default.{table}`", "read", f"default.{table}"))
         del self.server.objects[foreign]

@@ -101,5 +101,6 @@ class TokenLogin(EndpointTest):
         table, reader = self.create("k int"), self.log_in("bob")
         txn = self.open(reader)
         self.assertEqual(reader.lock(lock_request(txn, table)).state, hive.LockState.ACQUIRED)
-        self.assertRaisesRegex(TApplicationException, "user bob", reader.lock, lock_request(txn, table, "SHARED_WRITE", "INSERT"))
         reader.commit_txn(hive.CommitTxnRequest(txn))
+        write = lock_request(self.open(reader), table, "SHARED_WRITE", "INSERT")
+        self.assertRaisesRegex(hive.TxnAbortedException, "user bob", reader.lock, write)
