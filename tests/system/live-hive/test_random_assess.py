@@ -67,6 +67,8 @@ class UntidyDatabase(Database):
         self.old_aborts += 1
 
     def compact(self, name, partition):
+        if IS_HIVE3 and partition:  # its cleaner would not wait for the query's lock on the table
+            return
         self.hive.request_compaction(name, partition)
         self.hive.finish(self.hive.claim())
         self.compacted.add(name)

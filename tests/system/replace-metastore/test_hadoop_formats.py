@@ -24,6 +24,7 @@ class Hive4(EndpointTest):
     # Hadoop's own classes for LZ4, LZO and zstd need libraries that Hive lacks.
     codecs: tuple = (*(HADOOP + name for name in ("DefaultCodec", "GzipCodec", "BZip2Codec", "SnappyCodec")),
                      "io.airlift.compress.lz4.Lz4Codec", "io.airlift.compress.lzo.LzoCodec")
+    without: tuple = ()
     hive: Session | Jdbc
 
     @classmethod
@@ -47,9 +48,9 @@ class Hive4(EndpointTest):
 
     def generated_table(self, seed):
         """Returns the name and columns of an ORC table that has every type."""
-        generator = Generator(Random(seed), "acid", [INSTANT, "spaces", "capitals", "early microseconds"])
+        generator = Generator(Random(seed), "acid", [INSTANT, "spaces", "capitals", "early microseconds", *self.without])
         types = [*(generator.primitive(kind) for kind in PRIMITIVES if kind != INSTANT),
-                 *(generator.nested(kind, 3) for kind in ("array", "map", "struct", "uniontype") * 2)]
+                 *(generator.nested(kind, 3) for kind in ("array", "map", "struct", "uniontype") * 2 if kind not in self.without)]
         columns = ", ".join(["k int", *(f"c{index} {of}" for index, of in enumerate(types))])
         table = self.create(columns)
         # Hive refuses to write an empty binary cell.
@@ -88,6 +89,7 @@ class Hive4(EndpointTest):
 
 class Hive3(Hive4):
     codecs = HADOOP + "DefaultCodec", HADOOP + "BZip2Codec"  # the others need Hadoop's native library
+    without = ("uniontype",)  # it fails to copy a union from these formats
 
     @classmethod
     def connect_hive(cls):

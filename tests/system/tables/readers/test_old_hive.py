@@ -97,9 +97,14 @@ class Hive2(DaemonTest):
         for history in histories:
             for stage in "upgraded", "changed by Skep":
                 for reader, query in {"Skep": self.skep, **engines}.items():
+                    # Hive 1 streams into any bucket, which Trino refuses until the rows are rewritten.
+                    if (self.version, stage, reader) == (1, "upgraded", "Trino"):
+                        continue
                     with self.subTest(stage, table=history.name, reader=reader):
                         self.check_reader(history, query)
                 self.skep(f"DELETE FROM {history.name} WHERE k % 3 = 0")
+                if self.version == 1:
+                    self.skep(f"INSERT OVERWRITE TABLE {history.target()} SELECT * FROM {history.name}")
                 history.rows = {key: row for key, row in history.rows.items() if key % 3}
 
 
