@@ -318,6 +318,24 @@ TEST(WrittenTexts, HaveADictionaryWhereItPaysAndAreFoundBySeeking) {
   }
 }
 
+TEST(WrittenTexts, HaveNoLargeDictionaryForFewRepeats) {
+  TempDir dir;
+  std::mt19937_64 random(13);
+  constexpr int64_t kRows = 70000;
+  arrow::StringBuilder names;
+  for (int64_t i = 0; i < kRows; ++i) {
+    const std::string unique = "customer-" + std::to_string(random() % 100'000'000);
+    ASSERT_TRUE(names.Append(i % 50 == 0 ? "updated" : unique).ok());
+  }
+  const auto schema = arrow::schema({arrow::field("name", arrow::utf8())});
+  const auto rows = arrow::RecordBatch::Make(schema, kRows, {*names.Finish()});
+  Write(dir / "f", *ParseColumns("name string"), WriterOptions(), rows);
+  SKEP_ASSERT_OK_AND_ASSIGN(const Written written, Written::Open(dir / "f"));
+  SKEP_ASSERT_OK_AND_ASSIGN(const StripeLayout layout,
+                            ReadStripeLayout(*written.file, written.tail, 0));
+  EXPECT_EQ(layout.encodings[kFirstColumn].kind, EncodingKind::kDirectV2);
+}
+
 TEST(WrittenTexts, GoIntoBloomFiltersOnRequest) {
   TempDir dir;
   std::mt19937_64 random(12);

@@ -216,7 +216,9 @@ class TextWriter final : public ColumnWriter, private TextSink {
   absl::StatusOr<bool> DictionaryPays(Outlook outlook) {
     if (spelt_out_ - dictionary_.bytes().size() > kSureGain) return true;
     const size_t values = indexes_.size();
-    if (IsFull() || dictionary_.size() >= values - values / 128) return false;
+    // A large dictionary that spares only a few repeats is not worth the time to sort it.
+    const size_t few = values / (values >= kSecondLook ? 16 : 128);
+    if (IsFull() || dictionary_.size() >= values - few) return false;
     const size_t from = StartOfSample(outlook == Outlook::kNothingFollows ? values : kSample);
     OutStream direct(context_.compressor, context_.block_size);
     OutStream entries(context_.compressor, context_.block_size);
