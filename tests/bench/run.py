@@ -35,6 +35,8 @@ def commands(options: argparse.Namespace) -> dict[str, list[object]]:
         "sql": script("cli/sql", *hive(options.hive_run)),
         **{name: script(f"cli/{name}") for name in ("tpch", "tpcds", "distant", "keyed", "spill", "wide")},
         **{name: script(f"cli/{name}") for name in ("small_partitions", "expressions", "rows", "survey", "sort", "ranking", "hadoop")},
+        "upgrade": script("cli/upgrade", options.build / "hive2-table"),
+        "assess": on_system_python("metastore/assess"),
         "past": script("cli/past"),
         "ingest": script("cli/ingest"),
         "python": script("cli/python"),
