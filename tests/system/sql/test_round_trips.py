@@ -16,7 +16,7 @@ class RoundTripTest(MonitorTest):
     def setUp(self):
         super().setUp()
         self.session = self.start()
-        self.send(self.session, "CREATE TABLE t (k INT); INSERT INTO t VALUES (0)")
+        self.send(self.session, "CREATE TABLE t (k INT) TBLPROPERTIES ('NO_AUTO_COMPACTION'='true'); INSERT INTO t VALUES (0)")
 
     def counts(self):
         """The calls by method and the syncs of the log, once the metrics show all that has happened."""
