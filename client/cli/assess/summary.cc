@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <cstdint>
 
 #include <fmt/format.h>
 
@@ -41,7 +42,9 @@ std::string DescribeMove(const Json& report) {
   const auto longest = std::ranges::max_element(
       databases, {}, [](const Json& one) -> double { return one["pauseSeconds"]; });
   Json order = Json::array();
-  for (const Json& one : databases) order.push_back(one["database"]);
+  for (const Json& one : databases)
+    order.push_back(one["database"].get<std::string>() +
+                    (one["waitsFor"].empty() ? "" : " (waits)"));
   return text +
          SummaryLine("longest pause",
                      fmt::format("{}, for {}",
@@ -51,6 +54,26 @@ std::string DescribeMove(const Json& report) {
                      fmt::format("{} ({} across databases)",
                                  JoinFirst(order, 4),
                                  Counted(std::ssize(report["crossingViews"]), "view")));
+}
+
+std::string ListFindings(const Json& report) {
+  std::string text;
+  const auto add = [&](const Json& name, const std::string& finding) {
+    text += fmt::format("{}: {}\n", name.get<std::string>(), finding);
+  };
+  for (const Json& table : report["tables"]) {
+    const Json& name = table["table"];
+    for (const Json& obstacle : table["obstacles"]) add(name, obstacle["why"]);
+    if (const Json& count = table["duePartitions"]; count > 0)
+      add(name, Counted(count, "partition") + " due for compaction");
+    if (const Json& count = table["leftovers"]; count > 0)
+      add(name, Counted(count, "directory") + " not cleaned");
+    if (const Json& count = table["misreadPartitions"]; count > 0)
+      add(name, Counted(count, "partition") + " misread by Trino");
+  }
+  for (const Json& view : report["crossingViews"])
+    add(view["view"], "this view reads " + JoinFirst(view["reads"], SIZE_MAX));
+  return text;
 }
 
 std::string IndentedBlock(const char* heading, const std::vector<std::string>& lines, bool whole) {
@@ -115,14 +138,7 @@ std::vector<std::pair<std::string, std::string>> DescribeUpkeep(const Json& repo
 }
 
 std::string SummaryOf(const Json& report, bool all_obstacles) {
-  std::string text;
-  for (const Json& table : report["tables"]) {
-    for (const Json& obstacle : table["obstacles"]) {
-      if (all_obstacles)
-        text +=
-            table["table"].get<std::string>() + ": " + obstacle["why"].get<std::string>() + "\n";
-    }
-  }
+  std::string text = all_obstacles ? ListFindings(report) : "";
   text += DescribeSite(report) + "\n\n" + DescribeReadiness(report) + "\n";
   for (const auto& [heading, finding] : DescribeUpkeep(report))
     text += SummaryLine(heading, finding);

@@ -133,6 +133,21 @@ absl::Status WritePage(const std::string& path, const std::string& text) {
                    {{"path", path}});
 }
 
+absl::StatusOr<Assess> CompleteOptions(Run& run, Assess options) {
+  if (options.directory.starts_with("thrift://")) {
+    if (!options.ddl.empty() || !options.write_ids_file.empty() || !options.txns.empty())
+      return UsageError("--ddl, --write-ids and --txns are for a directory; leave them out");
+    options.metastore.uris = std::exchange(options.directory, "");
+  }
+  if (options.directory.empty() && options.metastore.uris.empty())
+    return UsageError("give a metastore, as in thrift://HOST:9083, or a warehouse's directory");
+  options.directory = run.AbsolutePath(options.directory);
+  options.html = run.AbsolutePath(options.html);
+  if (!options.html.empty() && !run.io().fs.Stat(fs::ParentPath(options.html)).ok())
+    return UsageError("the directory of " + Printable(options.html) + " does not exist; create it");
+  return options;
+}
+
 // Readers would take the page for a file of the table.
 absl::Status CheckIsInNoTable(fs::FileSystem& fs,
                               const std::string& page,
@@ -152,18 +167,7 @@ absl::Status CheckIsInNoTable(fs::FileSystem& fs,
 
 absl::StatusOr<int> RunCommand(Run& run, const Assess& given) {
   SKEP_RETURN_IF_ERROR(CheckReplyOutput(run));
-  Assess options = given;
-  if (options.directory.starts_with("thrift://")) {
-    if (!options.ddl.empty() || !options.write_ids_file.empty() || !options.txns.empty())
-      return UsageError("--ddl, --write-ids and --txns are for a directory; leave them out");
-    options.metastore.uris = std::exchange(options.directory, "");
-  }
-  if (options.directory.empty() && options.metastore.uris.empty())
-    return UsageError("give a metastore, as in thrift://HOST:9083, or a warehouse's directory");
-  options.directory = run.AbsolutePath(options.directory);
-  options.html = run.AbsolutePath(options.html);
-  if (!options.html.empty() && !run.io().fs.Stat(fs::ParentPath(options.html)).ok())
-    return UsageError("the directory of " + Printable(options.html) + " does not exist; create it");
+  SKEP_ASSIGN_OR_RETURN(const Assess options, CompleteOptions(run, given));
   SKEP_ASSIGN_OR_RETURN(const client::Assessment assessment, AssessSource(run, options));
   if (assessment.tables.empty())
     return absl::NotFoundError(options.only.empty() ? "found no table" : "no table matches --only");

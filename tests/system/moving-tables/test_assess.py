@@ -57,6 +57,7 @@ class Assess(DaemonTest):
         self.unregistered("good")
         self.assertFalse(self.assess(self.root)["needsWork"])
         self.unregistered("due", 11)
+        self.assertIn(f"{self.db}.due: 1 partition due for compaction\n", self.try_ctl("assess", self.root, "-o", "wide").stdout)
         self.unregistered("parquet", 1, "--format", "parquet")
         self.damage(self.unregistered("damaged", 1, "--partitioned-by", "p string"))
         (self.unregistered("stray") / "base_x").mkdir()
