@@ -11,8 +11,10 @@ import socket
 import statistics
 import sys
 from collections import defaultdict
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import deltalake
 import duckdb
@@ -27,15 +29,35 @@ COLUMNS = """range AS id, CAST(hash(range, 1) % 1000000 AS INT) AS customer, DAT
 CONDITIONS = ["customer BETWEEN 123000 AND 123999", "`day` = DATE '2023-03-04'"]
 
 
-def time_trino(port: int) -> None:
-    """The table `unsorted` has the rows of `t0`, which is sorted."""
-    with real_server("trino", SKEP_TRINO_METASTORE=f"thrift://127.0.0.1:{port}") as trino:
+def create_table(session: Any, name: str, count: int, delta_path: Path | None = None) -> None:
+    session.sql(f"CREATE TABLE {name} (id BIGINT, customer INT, `day` DATE, score DOUBLE, note STRING) "
+                "TBLPROPERTIES ('no_auto_compaction' = 'true')")
+    for first in range(0, count, ROWS // 4):
+        rows = duckdb.sql(f"SELECT {COLUMNS} FROM range({first}, {min(count, first + ROWS // 4)})").to_arrow_table()
+        session.write(name, rows, mode="append")
+        if delta_path:
+            deltalake.write_deltalake(delta_path, rows, mode="append")
+
+
+def sort_table(skepctl: list[str], name: str) -> None:
+    run(skepctl, "compact", name, "--type", "rebalance", "--order-by", "zorder(customer, day)", "--wait", "-q")
+
+
+def time_trino(build: Path, connect: Callable[[str], Any], count: int) -> None:
+    """With a daemon of its own, so that the other figures are those of the default settings."""
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        port = unused.getsockname()[1]
+    with (start_daemon(build, options=["--thrift.listen", str(port)]) as daemon, connect(daemon.skepctl[-1]) as session,
+          real_server("trino", SKEP_TRINO_METASTORE=f"thrift://127.0.0.1:{port}") as trino):
         def time_query(table: str, condition: str) -> float:
-            text = f"SELECT count(*), max(score), max(note) FROM default.{table} WHERE {condition}".replace("`", '"')
+            text = f"SELECT count(*), max(score), max(note) FROM {table} WHERE {condition}".replace("`", '"')
             return statistics.median(seconds(partial(run_statement, trino["SKEP_TEST_TRINO"], text)) for _ in range(3))
 
+        for name in "default.plain", "default.ordered":
+            create_table(session, name, count)
+        sort_table(daemon.skepctl, "default.ordered")
         for condition in CONDITIONS:
-            _warm_up, *pairs = ((time_query("unsorted", condition), time_query("t0", condition)) for _ in range(4))
+            _warm_up, *pairs = ((time_query("default.plain", condition), time_query("default.ordered", condition)) for _ in range(4))
             report(f"{condition}, in Trino", *map(list, zip(*pairs, strict=True)))
 
 
@@ -49,9 +71,7 @@ def main() -> None:
 
     duckdb.sql("SET enable_progress_bar = false")
     times: dict[str, list[float]] = defaultdict(list)
-    with socket.create_server(("127.0.0.1", 0)) as unused:
-        port = unused.getsockname()[1]
-    with start_daemon(build, options=["--thrift.listen", str(port)]) as daemon, skep.connect(daemon.skepctl[-1]) as session:
+    with start_daemon(build) as daemon, skep.connect(daemon.skepctl[-1]) as session:
         def query(table: str, when: str) -> list[str]:
             """Each runs in a new process, and so without the cache."""
             queries = [f"SELECT count(*), max(score), max(note) FROM {table} WHERE {condition}" for condition in CONDITIONS]
@@ -61,29 +81,20 @@ def main() -> None:
 
         for turn in range(3 if count <= ROWS else 1):
             name, path = f"default.t{turn}", daemon.home / f"delta{turn}"
-            session.sql(f"CREATE TABLE {name} (id BIGINT, customer INT, `day` DATE, score DOUBLE, note STRING) "
-                        "TBLPROPERTIES ('no_auto_compaction' = 'true')")
-            for first in range(0, count, ROWS // 4):
-                rows = duckdb.sql(f"SELECT {COLUMNS} FROM range({first}, {min(count, first + ROWS // 4)})").to_arrow_table()
-                session.write(name, rows, mode="append")
-                if count <= ROWS:
-                    deltalake.write_deltalake(path, rows, mode="append")
-            if turn == 0 and count <= ROWS:
-                session.sql(f"CREATE TABLE default.unsorted AS SELECT * FROM {name}")
+            create_table(session, name, count, path if count <= ROWS else None)
             before = query(name, "before")
             os.sync()
-            sort = ["compact", name, "--type", "rebalance", "--order-by", "zorder(customer, day)", "--wait", "-q"]
-            times["ours"].append(seconds(partial(run, daemon.skepctl, *sort)))
+            times["ours"].append(seconds(partial(sort_table, daemon.skepctl, name)))
             assert query(name, "after") == before
             if count <= ROWS:
                 times["theirs"].append(seconds(partial(deltalake.DeltaTable(path).optimize.z_order, ["customer", "day"])))
         print(f"the daemon's peak: {daemon.peak_mib():.0f} MiB; the first sort took {times['ours'][0]:.1f} s")
-        if count <= ROWS:
-            time_trino(port)
     if count <= ROWS:
         report("Z-order by two columns / delta-rs", times["theirs"], times["ours"])
     for condition in CONDITIONS:
         report(f"{condition}, after / before", times[condition + "before"], times[condition + "after"])
+    if count <= ROWS:
+        time_trino(build, skep.connect, count)
 
 
 if __name__ == "__main__":
