@@ -76,7 +76,7 @@ class Kinds(DaemonTest):
         self.compact(table, "major")
         self.assertEqual(buckets(), before)
         self.assertEqual(len(self.data_files(directory)), 3)
-        self.fails("cannot rebalance", "compact", table, "--type", "rebalance")
+        self.fails("it is bucketed, so a hash decides each row's file", "compact", table, "--type", "rebalance")
 
     def test_overwrite_and_truncate_touch_only_their_partitions(self):
         for kind in ("acid", "text"):
