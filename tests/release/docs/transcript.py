@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-BLOCK = re.compile(r"^(?:<!-- test: ([^\n]*) -->\n)? *```(\w*)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
+BLOCK = re.compile(r"^(?: *<!-- test: ([^\n]*) -->\n)? *```(\w*)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 STEP = re.compile(r"\$ ([^\n]*<<'?(\w+)'?\n.*?^\2|(?:[^\n]*\\\n)*[^\n]*)\n(.*?)(?=^\$ |\Z)", re.MULTILINE | re.DOTALL)
 NOT_COMMANDS = {"text", "toml", "properties"}
 END = "the command ended with "
