@@ -82,6 +82,7 @@ class TableMover {
   absl::Status Lock(LockMode mode) {
     BeginOptions begin{.lease = kLease, .lock_options = options_.lock};
     begin.locks = {{options_.table.database, options_.table.table, "", mode}};
+    begin.single_statement = true;
     SKEP_ASSIGN_OR_RETURN(txn_, session_.Begin(begin));
     // A copy may take hours, and must not hold up the cleaning of any table.
     v1::GetValidWriteIdsRequest no_tables;

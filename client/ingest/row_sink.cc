@@ -207,10 +207,11 @@ class MergeSink final : public RowSink {
         client::PartitionLocksOfMerge(table, partition_columns_, source, *options_.merge);
     const bool by_partition = !source.locks.empty();
     if (!by_partition) source.locks = {client::RowChangeLock(table)};
-    SKEP_ASSIGN_OR_RETURN(
-        const auto txn,
-        session_.Begin(
-            {.agent = kIngestAgent, .locks = source.locks, .lock_options = options_.merge->lock}));
+    SKEP_ASSIGN_OR_RETURN(const auto txn,
+                          session_.Begin({.agent = kIngestAgent,
+                                          .locks = source.locks,
+                                          .lock_options = options_.merge->lock,
+                                          .single_statement = true}));
     if (by_partition)
       txn->core()->LockByPartition(table, client::TransactionCore::PartitionLocks::kForChanges);
     SKEP_ASSIGN_OR_RETURN(const client::TableInfo info, txn->core()->GetTable(table));

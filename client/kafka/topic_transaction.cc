@@ -84,7 +84,7 @@ TopicTransaction::TopicTransaction(client::Session& session,
 
 absl::Status TopicTransaction::Begin() {
   if (transaction_ != nullptr) return absl::OkStatus();
-  client::BeginOptions begin{.agent = kAgent, .lease = kLease};
+  client::BeginOptions begin{.agent = kAgent, .lease = kLease, .single_statement = true};
   // After a conflict with an overwrite, the messages are read again.
   const bool by_partition = merged_.empty() && table_.columns.size() > table_.data_columns;
   if (!merged_.empty()) {

@@ -60,7 +60,9 @@ absl::StatusOr<std::unique_ptr<TransactionBatch>> TransactionBatch::Open(
     const TableName& table,
     const std::set<std::string>& partitions,
     int32_t size,
-    const BeginOptions& options) {
+    const BeginOptions& given) {
+  BeginOptions options = given;
+  options.single_statement = true;
   std::unique_ptr<TransactionBatch> batch(new TransactionBatch(session.impl_, table));
   const bool locks_table = partitions.contains("");
   batch->locked_ = locks_table ? std::set<std::string>{""} : partitions;

@@ -30,6 +30,7 @@ v1::OpenTransactionsRequest OpenRequest(const SessionOptions& session,
   request.set_host(session.host);
   request.set_agent(options.agent.empty() ? session.agent : options.agent);
   request.set_keep_all_pinned(options.keep_all_pinned);
+  request.set_open_ended(!options.single_statement);
   if (options.lease.has_value()) wire::ToProto(*options.lease, request.mutable_txn_timeout());
   return request;
 }

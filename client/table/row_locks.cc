@@ -14,6 +14,7 @@ namespace skep::client {
 absl::StatusOr<std::unique_ptr<Transaction>> BeginInPartitions(Session& session,
                                                                BeginOptions options) {
   using enum TransactionCore::PartitionLocks;
+  options.single_statement = true;
   auto txn = session.Begin(options);
   LockTarget first = options.locks.front();
   if (first.partition.empty()) return txn;

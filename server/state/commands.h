@@ -49,6 +49,7 @@ struct OpenTxns {
   std::string agent;
   std::optional<std::chrono::milliseconds> timeout;  // lease; default and maximum from the options
   bool keep_all_pinned = false;
+  bool open_ended = false;
   RequestKey request;
   // kReplCreated only, and always then: one transaction for each; `count` is ignored.
   std::optional<SourceTxns> sources;

@@ -89,6 +89,9 @@ struct BeginOptions {
   // A transaction delays the cleaning of the tables that it has used, and gets SNAPSHOT_TOO_OLD for
   // another that was cleaned before its first use. With this, it delays the cleaning of all tables.
   bool keep_all_pinned = false;
+  // A rebalance of any table waits for the transaction, unless it promises to write only to the
+  // tables that it uses first.
+  bool single_statement = false;
 };
 
 struct DropOptions {

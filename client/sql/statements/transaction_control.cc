@@ -52,7 +52,9 @@ absl::StatusOr<client::Transaction*> TransactionControl::ForReading() {
 absl::StatusOr<client::Transaction*> TransactionControl::ForWriting() {
   if (!in_block_) {
     SKEP_RETURN_IF_ERROR(EndStatement());
-    SKEP_ASSIGN_OR_RETURN(transaction_, environment_.session.Begin({.keep_all_pinned = pins_all_}));
+    SKEP_ASSIGN_OR_RETURN(
+        transaction_,
+        environment_.session.Begin({.keep_all_pinned = pins_all_, .single_statement = true}));
   }
   only_reads_ = false;
   return transaction_.get();

@@ -222,6 +222,7 @@ absl::StatusOr<state::OpenTxns> FromProto(const v1::OpenTransactionsRequest& fro
     command.timeout = timeout;
   }
   command.keep_all_pinned = from.keep_all_pinned();
+  command.open_ended = from.open_ended();
   SKEP_ASSIGN_OR_RETURN(
       command.sources,
       ReadSources(from.replication_policy(), from.source_txn_ids(), kMaxOpenPerCall));

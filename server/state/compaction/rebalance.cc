@@ -47,6 +47,9 @@ const OpenTxn* FindWriterInTheWay(const State::Impl& s,
         (txn->row.open_time <= time || !txn->compaction.is_none()))
       return txn;
   }
+  for (const TxnId id : s.txns.open_ended()) {
+    if (const OpenTxn* const txn = s.txns.Find(id); txn->row.open_time <= time) return txn;
+  }
   const std::string& database = s.registry.Find(row.table)->name.database;
   for (const TxnId id : s.pins.Of(row.table, database, CommitSeq(INT64_MAX))) {
     const OpenTxn* const txn = s.txns.Find(id);
@@ -143,7 +146,7 @@ absl::Status CommitRebalance(State::Impl& s, const CompactionRow& row, Now now, 
   const WriteId write_id = s.txns.Find(row.txn)->write_ids.Of(row.table);
   if (const std::string who = NameWriterInTheWay(s, row, write_id); !who.empty())
     return MakeError(ErrorReason::kTxnOpen, who);
-  // For a transaction that turns to the table only now, with an older snapshot.
+  // For a transaction that is not open-ended, and still turns to the table only now.
   s.marks.Record(row.table, row.partition, WriteOp::kUpdate, unit.seq(), row.txn);
   NoteRebalanced(s, row.table, write_id.value(), unit);
   return absl::OkStatus();

@@ -113,6 +113,7 @@ absl::StatusOr<OpenedTxns> State::Open(const OpenTxns& command, Now now, Unit& u
   row.timeout_ms = command.timeout.value_or(own_timeout).count();
   row.from_batch = command.count > 1;
   row.keep_all_pinned = command.keep_all_pinned;
+  row.open_ended = command.open_ended && command.type == TxnType::kDefault;
   if (command.sources) return s.OpenReplicatedTxns(*command.sources, row, now, unit);
   SKEP_RETURN_IF_ERROR(s.limit.Admit(command.user, command.count));
   OpenedTxns opened{

@@ -90,6 +90,7 @@ OpenTxn& TxnTable::Open(TxnFacts facts, Unit& unit) {
   changed_ = unit.seq();
   OpenTxn& txn = open_.Insert(facts.id);
   txn.row = std::move(facts);
+  if (txn.row.open_ended) open_ended_.insert(txn.row.id);
   NoteOpenTime(txn.row);
   txn.previous_opened = std::exchange(last_opened_, txn.row.opened_seq);
   Save(txn, unit);
@@ -103,6 +104,7 @@ void TxnTable::End(TxnId id, AbortCause cause, std::chrono::milliseconds pinned,
   ended_.push_back(
       {{unit.seq(), id, txn->row.opened_seq, committed, pinned.count()}, txn->previous_opened});
   open_.Erase(id);
+  open_ended_.erase(id);
   changed_ = unit.seq();
   unit.Add(EraseTxn{id});
   if (committed) return;
@@ -217,6 +219,8 @@ void TxnTable::Load(const StoredState& stored, Clients& clients) {
     OpenTxn& txn = open_.Insert(id);
     txn.row = FactsOf(row, clients);
     txn.row.loaded = true;
+    txn.row.open_ended = row.type == TxnType::kDefault && !row.from_batch;
+    if (txn.row.open_ended) open_ended_.insert(id);
     NoteOpenTime(txn.row);
     opened[id] = row.opened_seq;
   }

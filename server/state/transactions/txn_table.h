@@ -4,6 +4,7 @@
 #include <chrono>
 #include <deque>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -34,6 +35,8 @@ struct TxnFacts {
   bool from_batch = false;
   bool keep_all_pinned = false;
   bool abort_only = false;
+  // Memory only: it may yet turn to any table. A load assumes so, except for a stream's batch.
+  bool open_ended = false;
   // Memory only: a write-id list was handed out.
   bool list_given = false;
   // Memory only: it is older than this process, and what it was given before is not on record.
@@ -91,6 +94,7 @@ class TxnTable {
   int64_t aborted_count() const { return aborted_.count(); }
   using OpenTxns = IdMap<TxnId, OpenTxn>;
   const OpenTxns& open() const { return open_; }
+  const std::set<TxnId>& open_ended() const { return open_ended_; }
   // From this id on, open times grow with the ids. Before it, the clock has gone back.
   TxnId in_time_order_from() const { return in_time_order_from_; }
   size_t list_entries() const { return open_.size() + aborted_.interval_count() - unlisted_; }
@@ -147,6 +151,7 @@ class TxnTable {
 
   TxnId next_{1};
   OpenTxns open_;
+  std::set<TxnId> open_ended_;
   TxnId in_time_order_from_;
   Timestamp last_open_time_{};
   AbortedIntervals aborted_;

@@ -22,6 +22,27 @@ class Transactions(PackageTest):
             self.assertEqual((self.values(first), self.values(second), txn.state), ([], [], "open"))
         self.assertEqual((self.values(first), self.values(second), txn.state), ([1, 2], [1, 2], "committed"))
 
+    def test_a_rebalance_waits_for_a_transaction_that_has_used_only_another_table(self):
+        other, table = self.table({"k": "int"}), self.table({"k": "int"})
+        for k in 1, 2:
+            self.session.write(table, pa.table({"k": [k]}), mode="append")
+        with self.session.transaction() as txn:
+            txn.insert(other, pa.table({"k": [1]}))
+            with self.assertRaises(skep.TemporaryError):
+                self.session.compact(table, "rebalance", timeout=0.5)
+            self.assertIn(f"transaction {txn.id} ", self.session.compactions(table)[0].error)
+            txn.delete_rows(table, txn.read(table, where=[("k", "=", 1)], row_ids=True).to_arrow())
+        self.session.compact(table, "rebalance")
+        self.assertEqual(self.values(table), [2])
+
+    def test_a_rebalance_does_not_wait_for_a_stream_into_another_table(self):
+        other, table = self.table({"k": "int"}), self.table({"k": "int"})
+        self.session.write(table, pa.table({"k": [1]}), mode="append")
+        with self.session.stream(other) as stream:
+            stream.insert(pa.table({"k": [1]}))
+            self.session.compact(table, "rebalance", timeout=60)
+        self.assertEqual((self.values(other), self.values(table)), ([1], [1]))
+
     def test_exception_aborts(self):
         table = self.table({"k": "int"})
         with self.assertRaises(KeyError), self.session.transaction() as txn:
