@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <arrow/record_batch.h>
+#include <arrow/util/byte_size.h>
 
 #include "storage/base/status_macros.h"
 #include "storage/compact/event_output.h"
@@ -18,6 +19,13 @@
 
 namespace skep::compact {
 namespace {
+
+Action InSequence(std::vector<Action> actions) {
+  return [actions = std::move(actions)] {
+    for (const Action& action : actions) SKEP_RETURN_IF_ERROR(action());
+    return absl::OkStatus();
+  };
+}
 
 // The output files, of which one is open at a time. Confined to the calling thread.
 class BucketFiles {
@@ -126,10 +134,7 @@ class PieceEncoder {
     finishing_ = true;
     if (output_) SKEP_RETURN_IF_ERROR(output_->Close().status());
     last_actions_.push_back(std::move(then));
-    return task_.deliver([actions = std::move(last_actions_)] {
-      for (const Action& action : actions) SKEP_RETURN_IF_ERROR(action());
-      return absl::OkStatus();
-    });
+    return task_.deliver(InSequence(std::move(last_actions_)));
   }
 
  private:
@@ -215,6 +220,31 @@ absl::Status DrawSample(fs::FileSystem& fs,
   return absl::OkStatus();
 }
 
+// Delivers a task's actions in large groups. A sorter works in bursts, during which the thread on
+// its other side can thus go on.
+class GroupedDelivery {
+ public:
+  explicit GroupedDelivery(const Task& task) : task_(task) {}
+
+  // `action` holds on to `rows`.
+  absl::Status Add(const arrow::RecordBatch& rows, Action action) {
+    constexpr int64_t kGroupBytes = 6 << 20;
+    actions_.push_back(std::move(action));
+    bytes_ += arrow::util::TotalBufferSize(rows) + 8 * rows.num_rows();
+    return bytes_ < kGroupBytes ? absl::OkStatus() : Flush();
+  }
+
+  absl::Status Flush() {
+    bytes_ = 0;
+    return task_.deliver(InSequence(std::exchange(actions_, {})));
+  }
+
+ private:
+  const Task& task_;
+  std::vector<Action> actions_;
+  int64_t bytes_ = 0;
+};
+
 // A rebalance with an order. Every row passes through one sorter: another thread decodes while it
 // is filled, and encodes while it is drained.
 absl::Status WriteSorted(fs::FileSystem& fs,
@@ -239,11 +269,12 @@ absl::Status WriteSorted(fs::FileSystem& fs,
                            .poll = [&] { return poll(); }});
   int64_t total = 0;
   SKEP_RETURN_IF_ERROR(runner.Run(pieces.size(), [&](const Task& task) -> absl::Status {
+    GroupedDelivery delivery(task);
     const auto add = [&](const EventRun& run,
                          const std::vector<table::RowRun>& kept) -> absl::Status {
       SKEP_ASSIGN_OR_RETURN(const format::BatchPtr rows, table::TakeRuns(run.rows, kept));
       auto groups = curve ? curve->PositionsOf(*rows) : std::vector<int64_t>(rows->num_rows());
-      return task.deliver([&sorter, &total, rows, groups = std::move(groups)] {
+      return delivery.Add(*rows, [&sorter, &total, rows, groups = std::move(groups)] {
         total += rows->num_rows();
         return sorter.Add(rows, groups);
       });
@@ -252,6 +283,7 @@ absl::Status WriteSorted(fs::FileSystem& fs,
     SKEP_ASSIGN_OR_RETURN(
         const MergeTotals merged,
         MergePiece(fs, piece, options.DeletesOf(piece.bucket), merge, task.poll, add));
+    SKEP_RETURN_IF_ERROR(delivery.Flush());
     return task.deliver([files, &piece, merged] { return files->EndPiece(piece, merged); });
   }));
   const Task own{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
@@ -265,13 +297,15 @@ absl::Status WriteSorted(fs::FileSystem& fs,
                                  {&source, {&ids, 1}, rows, 0, ids.length},
                                  {{0, ids.length}});
   };
-  return runner.Run(2, [&](const Task& task) {
+  return runner.Run(2, [&](const Task& task) -> absl::Status {
     if (task.index == 1)
       return task.deliver([&] { return encoder.Finish([files] { return files->Close(); }); });
     poll = task.poll;
-    return sorter.DrainBatches([&](const format::BatchPtr& rows) {
-      return task.deliver([&encode, rows] { return encode(rows); });
-    });
+    GroupedDelivery delivery(task);
+    SKEP_RETURN_IF_ERROR(sorter.DrainBatches([&](const format::BatchPtr& rows) {
+      return delivery.Add(*rows, [&encode, rows] { return encode(rows); });
+    }));
+    return delivery.Flush();
   });
 }
 

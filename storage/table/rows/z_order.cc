@@ -5,6 +5,8 @@
 
 #include <arrow/record_batch.h>
 
+#include "storage/base/transformed.h"
+
 namespace skep::table {
 namespace {
 
@@ -47,23 +49,29 @@ void ZOrder::FinishSample() {
   }
 }
 
-size_t ZOrder::Axis::RankOf(const std::string& key) const {
-  const unsigned __int128 prefix = LeadingBytes(key);
-  size_t rank = 0;
-  // Without a branch, which would be mispredicted half of the time.
-  for (size_t step = (prefixes.size() + 1) / 2; step > 0; step /= 2)
-    rank += step * (prefixes[rank + step - 1] < prefix);
-  if (key.size() <= sizeof(prefix) || rank == prefixes.size() || prefixes[rank] != prefix)
-    return rank;
-  return std::ranges::lower_bound(bounds, key) - bounds.begin();
+std::vector<uint32_t> ZOrder::Axis::RanksOf(const arrow::RecordBatch& rows) const {
+  const std::vector<std::string> encoded = keys.Encode(rows);
+  const std::vector<unsigned __int128> leading = Transformed(encoded, LeadingBytes);
+  std::vector<uint32_t> ranks(encoded.size());
+  // One step of every row's binary search at a time, so that no comparison waits for another.
+  for (uint32_t step = (prefixes.size() + 1) / 2; step > 0; step /= 2) {
+    for (size_t row = 0; row < ranks.size(); ++row)
+      ranks[row] += step * (prefixes[ranks[row] + step - 1] < leading[row]);
+  }
+  for (size_t row = 0; row < ranks.size(); ++row) {
+    if (encoded[row].size() > sizeof(leading[row]) && ranks[row] < prefixes.size() &&
+        prefixes[ranks[row]] == leading[row])
+      ranks[row] = std::ranges::lower_bound(bounds, encoded[row]) - bounds.begin();
+  }
+  return ranks;
 }
 
 std::vector<int64_t> ZOrder::PositionsOf(const arrow::RecordBatch& rows) const {
   std::vector<int64_t> positions(rows.num_rows());
-  for (size_t i = 0; i < axes_.size(); ++i) {
-    const std::vector<std::string> keys = axes_[i].keys.Encode(rows);
-    for (size_t row = 0; row < keys.size(); ++row)
-      positions[row] |= spread_[axes_[i].RankOf(keys[row])] << (axes_.size() - 1 - i);
+  for (const Axis& axis : axes_) {
+    const std::vector<uint32_t> ranks = axis.RanksOf(rows);
+    for (size_t row = 0; row < ranks.size(); ++row)
+      positions[row] = positions[row] << 1 | spread_[ranks[row]];
   }
   return positions;
 }

@@ -34,7 +34,7 @@ class ZOrder {
     std::vector<std::string> bounds = {};  // the sample, and then the highest key of each rank
     std::vector<unsigned __int128> prefixes = {};  // of those, for a quick search
 
-    size_t RankOf(const std::string& key) const;
+    std::vector<uint32_t> RanksOf(const arrow::RecordBatch& rows) const;
   };
 
   absl::Mutex sampling_;
