@@ -144,10 +144,9 @@ absl::StatusOr<MergeTotals> MergePiece(fs::FileSystem& fs,
                           KeyCursor::Open(fs, deletes->source, options.write_ids, poll, range));
   }
   MergeTotals totals;
-  while (true) {
+  for (std::vector<table::RowRun> kept;; kept.clear()) {
     SKEP_ASSIGN_OR_RETURN(const std::optional<EventRun> run, rows.Next());
     if (!run) return totals;
-    std::vector<table::RowRun> kept;
     SKEP_ASSIGN_OR_RETURN(const int64_t valid,
                           KeepLive(*run, options.write_ids, victims ? &*victims : nullptr, &kept));
     totals += {.rows_read = run->end - run->begin,

@@ -1,17 +1,19 @@
 #include "storage/compact/event_output.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <arrow/api.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/model/errors.h"
+#include "storage/format/arrow_status.h"
 
 namespace skep::compact {
 
 namespace {
 
-constexpr int64_t kFlushRows = 512;
+constexpr int64_t kLongRun = 512;           // is written without waiting for more
+constexpr int64_t kJoinedRows = 16 << 10;  // divided by the number of sources, to bound the copy
 constexpr int kMaxFinishedBatches = 2;
 
 }  // namespace
@@ -41,21 +43,23 @@ void EventOutput::TakeEvents(const EventRun& run, const std::vector<table::RowRu
   }
 }
 
+void EventOutput::NoteRows(const format::BatchPtr& batch, const std::vector<table::RowRun>& kept) {
+  auto source = std::ranges::find(sources_, batch, &Source::batch);
+  if (source == sources_.end()) source = sources_.insert(source, {batch, kept.front().first});
+  source->end = kept.back().first + kept.back().length;
+  for (const table::RowRun& rows : kept) turns_.push_back({source - sources_.begin(), rows});
+}
+
 absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowRun>& kept) {
   if (run.stored != nullptr) return AddStored(run, kept);
   if (!kept.empty()) {
     TakeEvents(run, kept);
-    if (kind_ != EventKind::kDeletes) {
-      SKEP_ASSIGN_OR_RETURN(std::shared_ptr<arrow::RecordBatch> rows,
-                            table::TakeRuns(run.rows, kept));
-      row_pieces_.push_back(std::move(rows));
-    }
+    if (kind_ != EventKind::kDeletes) NoteRows(run.rows, kept);
   }
-  if (!row_pieces_.empty() && run.end == run.rows->num_rows()) ++finished_batches_;
-  if (buffer_.length < kFlushRows && finished_batches_ < kMaxFinishedBatches) {
-    return absl::OkStatus();
-  }
-  return Flush();
+  if (!sources_.empty() && run.end == run.rows->num_rows()) ++finished_batches_;
+  const bool is_full = buffer_.length * std::max<int64_t>(1, std::ssize(sources_)) >= kJoinedRows ||
+                       finished_batches_ >= kMaxFinishedBatches;
+  return is_full || table::CountRows(kept) >= kLongRun ? Flush() : absl::OkStatus();
 }
 
 absl::Status EventOutput::AddStored(const EventRun& run, const std::vector<table::RowRun>& kept) {
@@ -68,19 +72,22 @@ absl::Status EventOutput::AddStored(const EventRun& run, const std::vector<table
   return writer_->AppendStored(std::exchange(buffer_, {}), *run.stored, std::move(rows));
 }
 
-absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> EventOutput::JoinRows() {
-  if (row_pieces_.size() == 1) return row_pieces_.front();
-  const std::shared_ptr<arrow::Schema> schema = row_pieces_.front()->schema();
-  arrow::ArrayVector columns;
-  for (int i = 0; i < schema->num_fields(); ++i) {
-    arrow::ArrayVector pieces;
-    pieces.reserve(row_pieces_.size());
-    for (const auto& rows : row_pieces_) pieces.push_back(rows->column(i));
-    arrow::Result<std::shared_ptr<arrow::Array>> joined = arrow::Concatenate(pieces);
-    if (!joined.ok()) return MakeError(ErrorReason::kInternal, joined.status().ToString());
-    columns.push_back(*std::move(joined));
+// Sources may take turns after every row, and a slice of a batch costs many allocations.
+absl::StatusOr<format::BatchPtr> EventOutput::JoinRows() const {
+  std::vector<format::BatchPtr> parts;
+  std::vector<int64_t> shifts;  // from a row of each source to that of the joined parts
+  int64_t length = 0;
+  for (const auto& [batch, begin, end] : sources_) {
+    parts.push_back(batch->Slice(begin, end - begin));
+    shifts.push_back(std::exchange(length, length + end - begin) - begin);
   }
-  return arrow::RecordBatch::Make(schema, buffer_.length, std::move(columns));
+  std::vector<table::RowRun> order;
+  for (const auto& [source, rows] : turns_)
+    table::AppendRun(rows.first + shifts[source], rows.length, &order);
+  if (parts.size() == 1) return table::TakeRuns(parts.front(), order);
+  SKEP_ASSIGN_OR_RETURN(const format::BatchPtr joined,
+                        format::FromArrow(arrow::ConcatenateRecordBatches(parts)));
+  return table::TakeRuns(joined, order);
 }
 
 absl::Status EventOutput::Flush() {
@@ -91,7 +98,8 @@ absl::Status EventOutput::Flush() {
   }
   SKEP_RETURN_IF_ERROR(writer_->Append(buffer_));
   buffer_ = orc::Batch();
-  row_pieces_.clear();
+  sources_.clear();
+  turns_.clear();
   return absl::OkStatus();
 }
 

@@ -13,12 +13,9 @@
 #include <absl/status/statusor.h>
 
 #include "storage/compact/event_merge.h"
+#include "storage/format/data_format.h"
 #include "storage/format/orc/write/writer.h"
 #include "storage/table/row_filter.h"
-
-namespace arrow {
-class RecordBatch;
-}  // namespace arrow
 
 namespace skep::compact {
 
@@ -37,17 +34,29 @@ class EventOutput {
   absl::StatusOr<orc::FileSummary> Close();
 
  private:
+  struct Source {
+    format::BatchPtr batch;
+    int64_t begin;  // the rows between which the kept ones lie
+    int64_t end = 0;
+  };
+  struct Turn {
+    int64_t source;
+    table::RowRun rows;
+  };
+
+  void NoteRows(const format::BatchPtr& batch, const std::vector<table::RowRun>& kept);
   void TakeEvents(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status AddStored(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status Flush();
-  absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> JoinRows();
+  absl::StatusOr<format::BatchPtr> JoinRows() const;
 
   const std::unique_ptr<orc::EventWriter> writer_;
   const EventKind kind_;
   std::optional<orc::AcidKey> next_key_;
-  orc::Batch buffer_;                                            // events not written yet
-  std::vector<std::shared_ptr<arrow::RecordBatch>> row_pieces_;  // their rows
-  int finished_batches_ = 0;  // among the pieces' batches: those that no source holds any more
+  orc::Batch buffer_;            // events not written yet
+  std::vector<Source> sources_;  // their rows
+  std::vector<Turn> turns_;      // in which order those come
+  int finished_batches_ = 0;     // among those batches: the ones that no reader holds any more
 };
 
 }  // namespace skep::compact

@@ -224,7 +224,7 @@ class Job {
         inputs_, CollectInputs(fs_, request_.directory, prepared_.inputs, merge_, runner_));
     SKEP_ASSIGN_OR_RETURN(upgrades_, PrepareUpgrade(request_, *inputs_));
     manifest_ = std::move(inputs_->manifest);
-    SKEP_ASSIGN_OR_RETURN(merge_.orc, inputs_->format.Choose(request_.properties));
+    SKEP_ASSIGN_OR_RETURN(merge_.orc, inputs_->format.Choose(request_.properties, /*may_copy=*/!upgrades_));
     SKEP_ASSIGN_OR_RETURN(schedule_, PlanStripes(fs_, merge_, runner_, &*inputs_, &plan_));
     merge_.orc = schedule_.orc;
     progress_ = {.buckets = plan_.buckets.size(), .bytes = {.total = plan_.bytes.total}};

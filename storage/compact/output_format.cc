@@ -25,7 +25,8 @@ void OutputFormatChooser::AddInput(const std::shared_ptr<const orc::Tail>& tail)
   block = std::max(block, tail->block_size);
 }
 
-absl::StatusOr<orc::WriterOptions> OutputFormatChooser::Choose(const Properties& properties) const {
+absl::StatusOr<orc::WriterOptions> OutputFormatChooser::Choose(const Properties& properties,
+                                                               bool may_copy) const {
   constexpr uint64_t kMinBlockSize = 32 << 10;  // smaller blocks compress badly
   const auto unset = [&](std::string_view name) {
     return TrimBlanks(PropertyIgnoreCase(properties, name)).empty();
@@ -39,7 +40,7 @@ absl::StatusOr<orc::WriterOptions> OutputFormatChooser::Choose(const Properties&
     options.compression = compression;
     options.unreliable_decimal_bounds = unreliable_decimal_bounds;
     if (unset("orc.row.index.stride")) options.row_index_stride = stride;
-    if (unset("orc.compress.size")) {
+    if (may_copy && unset("orc.compress.size")) {
       options.block_size = std::max(kMinBlockSize, largest_block_.at(compression));
     }
   }

@@ -21,8 +21,10 @@ class OutputFormatChooser {
 
   void AddInput(const std::shared_ptr<const orc::Tail>& tail);
 
-  // Table properties win; what they leave open follows the inputs. Errors: kInvalidRequest.
-  absl::StatusOr<orc::WriterOptions> Choose(const Properties& properties) const;
+  // Table properties win; what they leave open follows the inputs, though the block size only if
+  // stripes may be copied. Errors: kInvalidRequest.
+  absl::StatusOr<orc::WriterOptions> Choose(const Properties& properties,
+                                            bool may_copy = true) const;
 
  private:
   // Codec, row index stride, and whether decimal bounds are unreliable.
