@@ -1,13 +1,17 @@
 // Finds the partitions that are in the layout before Hive 3.
 
+#include "client/catalog/upgrade_check.h"
+
 #include <string>
 #include <vector>
 
 #include "client/catalog/warehouse_layout.h"
+#include "client/session/definitions.h"
 #include "skep/warehouse.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
+#include "storage/model/properties/internal_keys.h"
 #include "storage/model/properties/upgrade_mark.h"
 #include "storage/remote/uri_file_system.h"
 #include "storage/table/file_facts.h"
@@ -27,6 +31,10 @@ class UpgradeChecker {
   void Check(const TableDirectory& table) {
     ++report_.tables;
     Note(table.status.ok() ? CheckTable(table) : table.status);
+  }
+
+  void Check(const TableRow& table, const std::string& partition) {
+    Note(CheckPartition({.name = table.name, .path = table.location}, partition));
   }
 
  private:
@@ -88,6 +96,18 @@ class UpgradeChecker {
 };
 
 }  // namespace
+
+absl::Status MarkIfFirstLayout(Session& session,
+                               fs::FileSystem& fs,
+                               const TableRow& table,
+                               const std::set<std::string>& partitions) {
+  if (!HasRowIds(table.kind) || RequiresUpgrade(table.properties)) return absl::OkStatus();
+  // What cannot be checked cannot be read either.
+  UpgradeChecker checker(fs);
+  for (const std::string& partition : partitions) checker.Check(table, partition);
+  if (checker.report().findings.empty()) return absl::OkStatus();
+  return SetMark(session, table.name, kUpgradePendingProperty, kUpgradeRequired);
+}
 
 absl::StatusOr<UpgradeReport> CheckUpgrade(const std::string& directory,
                                            const std::vector<std::string>& only) {

@@ -9,6 +9,7 @@
 #include "client/catalog/repair/partition_planner.h"
 #include "client/catalog/repair/planned_file_system.h"
 #include "client/catalog/repair/planned_partition.h"
+#include "client/catalog/upgrade_check.h"
 #include "client/session/pending_compaction.h"
 #include "client/session/session_impl.h"
 #include "client/session/table_wire.h"
@@ -394,6 +395,12 @@ absl::StatusOr<std::set<std::string>> CarryOut(Session& session,
     SKEP_RETURN_IF_ERROR(trash::SetAside(fs, top, name, now));
     set_aside.insert(trash::SetAsidePath(top, now));
   }
+  std::set<std::string> added_to;
+  for (const RepairStep& step : plan.steps) {
+    if (step.action == RepairStep::Action::kAdopt || step.action == RepairStep::Action::kPutBack)
+      added_to.insert(step.partition);
+  }
+  SKEP_RETURN_IF_ERROR(MarkIfFirstLayout(session, fs, current, added_to));
   SKEP_RETURN_IF_ERROR(TellServer(session, plan));
   return set_aside;
 }

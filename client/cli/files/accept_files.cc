@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "client/catalog/upgrade_check.h"
 #include "client/cli/arguments/resource.h"
 #include "client/cli/commands.h"
 #include "client/cli/files/file_auditor.h"
@@ -42,6 +43,19 @@ absl::StatusOr<v1::CheckFilesResponse> FindDifferences(Run& run,
   return auditor.Check(target.name(), target.partition, suspects);
 }
 
+absl::Status MarkIfFromHive2(Run& run, const TableName& name, const v1::CheckFilesResponse& found) {
+  SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.session());
+  SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(client::RequestForTable(name)));
+  SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, client::TableInfoFromProto(reply.table()));
+  std::set<std::string> partitions;
+  for (const v1::FileProblem& problem : found.problems()) partitions.insert(problem.partition());
+  if (found.problem_count() > found.problems_size() && !table.schema.partition_columns.empty()) {
+    SKEP_ASSIGN_OR_RETURN(const auto all, session->ListPartitions(name));
+    partitions.insert(all.begin(), all.end());
+  }
+  return client::MarkIfFirstLayout(*session, run.io().fs, table, partitions);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
@@ -62,6 +76,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
                 "Accept these? Rows of missing files are lost, rows that they deleted or replaced "
                 "may return, and unexpected and changed files are read."));
     if (answer == Answer::kNo) return Declined(run, "accepted");
+    SKEP_RETURN_IF_ERROR(MarkIfFromHive2(run, target.name(), reply));
     SKEP_ASSIGN_OR_RETURN(reply, auditor.Accept(target.name(), target.partition));
   }
   SKEP_ASSIGN_OR_RETURN(Json json, JsonOf(reply));

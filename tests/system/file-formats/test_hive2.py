@@ -183,6 +183,24 @@ class Hive2Test(Hive2Case):
         self.ctl("sql", f"ALTER TABLE {table} EXECUTE ROLLBACK(0)")
         self.assert_rows(table, [row for _, row in hive_rows(self.fixture("hive2-written/a-updates"))])
 
+    def test_updates_that_join_a_registered_table_need_the_upgrade_too(self):
+        for command, list_given, late in ((("repair", "--committed", "all"), False, "[2-5]"), (("accept-files",), True, "[3-5]"),
+                                          (("repair", "--committed", "all"), False, "2")):
+            with self.subTest(command=command, late=late):
+                table, (location, *options), ids = self.place("a-updates")
+                source = self.fixture("hive2-written/a-updates/table")
+                for delta in location.glob("delta_000000[3-5]*" if list_given else "delta_000000[2-5]*"):
+                    shutil.rmtree(delta)
+                self.ctl("register", "table", table, location, *options[:4 if list_given else 2])
+                for delta in source.glob(f"delta_000000{late}*"):
+                    self.writable_copy(delta, location / delta.name)
+                self.ctl(*command, table, "--yes")
+                if late != "2":  # which has only inserts
+                    self.fails(UPGRADE.format(table), "sql", f"INSERT INTO {table} VALUES (9, 'x')")
+                    self.ctl("compact", table, "--upgrade")
+                    self.assertEqual(self.ids(table), ids)
+                self.ctl("sql", f"INSERT INTO {table} VALUES (9, 'x')")
+
     def test_an_export_keeps_the_rows_and_the_need(self):
         table, directory, ids = self.place("c-merge/1-merged")
         self.ctl("register", "table", table, *directory)
