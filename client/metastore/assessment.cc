@@ -58,6 +58,7 @@ class MetastoreAssessment {
     const bool is_whole = IsSelected({name, ""}, only_);
     const absl::StatusOr<hive::Database> database = metastore_.GetDatabase(name);
     if (absl::IsUnavailable(database.status())) return database.status();
+    if (database.ok()) result_.roots.push_back(database->locationUri);
     const absl::Status usable =
         database.ok() ? hive::ToCatalog(*database).status() : database.status();
     if (!usable.ok()) {

@@ -26,7 +26,8 @@ struct OldTransaction {
 // That of a warehouse without a metastore has only its tables.
 struct Assessment {
   std::vector<TableSurvey> tables;
-  std::string version = {};  // of the metastore
+  std::vector<std::string> roots = {};  // the directories of the warehouse or of its databases
+  std::string version = {};             // of the metastore
   bool is_hive3 = false;
   bool can_promote = false;  // otherwise its tables can only be imported
   std::vector<CrossingView> views = {};

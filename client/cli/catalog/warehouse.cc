@@ -103,7 +103,7 @@ absl::StatusOr<client::Assessment> AssessSource(Run& run, const Assess& options)
     return client::AssessMetastore(context, options.metastore, options.only);
   SKEP_ASSIGN_OR_RETURN(const client::ImportOptions import, ImportOptionsOf(run, options));
   SKEP_ASSIGN_OR_RETURN(auto tables, client::SurveyWarehouse(context, import));
-  return client::Assessment{std::move(tables)};
+  return client::Assessment{std::move(tables), {import.directory}};
 }
 
 // An export is a directory, which nobody expects of a name like orders.csv.
@@ -150,8 +150,9 @@ absl::StatusOr<Assess> CompleteOptions(Run& run, Assess options) {
 
 // Readers would take the page for a file of the table.
 absl::Status CheckIsInNoTable(fs::FileSystem& fs,
-                              const std::string& page,
+                              const Assess& options,
                               const client::Assessment& assessment) {
+  const std::string& page = options.html;
   const Place place = fs::Locate(fs, page);
   for (const client::TableSurvey& table : assessment.tables) {
     if (table.location.empty() || fs::IsUri(table.location) ||
@@ -159,6 +160,16 @@ absl::Status CheckIsInNoTable(fs::FileSystem& fs,
       continue;
     return UsageError(Printable(page) + " is in the directory of " +
                       Printable(table.name.ToString()) + "; give --html a file elsewhere");
+  }
+  if (options.only.empty()) return absl::OkStatus();
+  const Place directory = fs::Locate(fs, fs::ParentPath(page));
+  for (const std::string& root : assessment.roots) {
+    const absl::StatusOr<std::string> path = fs::NormalizeLocation(root);
+    if (!path.ok() || fs::IsUri(*path)) continue;
+    const Place top = fs::Locate(fs, *path);
+    if (!top.Holds(directory) || directory.Holds(top)) continue;
+    return UsageError(Printable(page) +
+                      " may be in a table that --only leaves out; give --html a file elsewhere");
   }
   return absl::OkStatus();
 }
@@ -172,7 +183,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Assess& given) {
   if (assessment.tables.empty())
     return absl::NotFoundError(options.only.empty() ? "found no table" : "no table matches --only");
   if (!options.html.empty())
-    SKEP_RETURN_IF_ERROR(CheckIsInNoTable(run.io().fs, options.html, assessment));
+    SKEP_RETURN_IF_ERROR(CheckIsInNoTable(run.io().fs, options, assessment));
   const Json report = MakeReport(assessment, options, run.io().clock.Now());
   const Output output = run.global().OutputOr(Output::kTable);
   const std::string summary = SummaryOf(report, /*all_obstacles=*/output == Output::kWide);

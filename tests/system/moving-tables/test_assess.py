@@ -120,6 +120,9 @@ class Assess(DaemonTest):
     def test_the_page_goes_into_no_table(self):
         table = self.unregistered("t")
         self.fails("give --html a file elsewhere", "assess", self.root, "--html", table / "report.html")
+        self.unregistered("u")
+        self.fails("give --html a file elsewhere", "assess", self.root, "--only", "*.u", "--html", table / "report.html")
+        self.ctl("assess", self.root, "--only", "*.u", "--html", self.root / "report.html")
         self.ctl("assess", self.root, "--html", self.root / "report.html")
         self.assertEqual(list(self.root.rglob("*.html")), [self.root / "report.html"])
 
