@@ -14,9 +14,9 @@ inline absl::Status InputError(const std::string& place, const std::string& prob
 }
 
 // A damaged input is not a damaged table, and must not get the advice to restore a backup.
-inline absl::Status AsInputStatus(const absl::Status& status) {
+inline absl::Status AsInputStatus(const absl::Status& status, const std::string& advice = "") {
   if (ReasonOf(status) != ErrorReason::kCorruptFile) return status;
-  return MakeError(ErrorReason::kInvalidRequest, MessageOf(status), MetadataOf(status));
+  return MakeError(ErrorReason::kInvalidRequest, MessageOf(status) + advice, MetadataOf(status));
 }
 
 }  // namespace skep::ingest

@@ -26,7 +26,7 @@ struct MethodGroup {
   std::string_view methods;  // separated by blanks
 };
 
-// tests/system/thrift-endpoint/method_table.py makes docs/thrift-methods.md from this.
+// tests/system/thrift-endpoint/method_table.py makes docs/internals/thrift-methods.md from this.
 constexpr MethodGroup kUnservedGroups[] = {
     {Answer::kEmptyStruct,
      "the commit itself tells the notification log what a transaction wrote",

@@ -12,6 +12,7 @@
 #include "client/session/registration.h"
 #include "client/session/table_info.h"
 #include "client/session/table_wire.h"
+#include "storage/base/counted.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/text.h"
 #include "storage/model/errors.h"
@@ -68,7 +69,7 @@ absl::Status PrintRegistered(Run& run, const std::string& verb, const Response& 
   std::string text =
       fmt::format("{}next write id {}", Announce(verb, table), table.next_write_id());
   if (!table.partition_columns().empty())
-    text += fmt::format(", {} partitions", table.partition_count());
+    text += ", " + Counted(table.partition_count(), "partition");
   text += "\n";
   for (const std::string& note : reply.notes()) text += "note: " + Printable(note) + "\n";
   return PrintReply(run, reply, text);

@@ -8,6 +8,7 @@
 #include "client/cli/output/confirm.h"
 #include "client/cli/output/exit_codes.h"
 #include "client/cli/output/print.h"
+#include "client/ingest/input_errors.h"
 #include "client/ingest/load_doubts.h"
 #include "client/table/row_locks.h"
 #include "client/table/statement.h"
@@ -43,15 +44,10 @@ absl::StatusOr<int64_t> LoadFiles(Run& run,
     const std::string path = run.AbsolutePath(file);
     SKEP_RETURN_IF_ERROR(logs.CheckFile(path));
     SKEP_ASSIGN_OR_RETURN(const std::vector<std::string> found, doubts.Check(path));
-    const absl::Status loaded = statement->Load(resource.partition, path, run.NewWarnings());
-    if (ReasonOf(loaded) == ErrorReason::kCorruptFile) {
-      return MakeError(ErrorReason::kInvalidRequest,
-                       MessageOf(loaded) +
-                           "; load takes intact files in the table's format, and `skepctl ingest` "
-                           "converts others, such as CSV",
-                       MetadataOf(loaded));
-    }
-    SKEP_RETURN_IF_ERROR(loaded);
+    SKEP_RETURN_IF_ERROR(ingest::AsInputStatus(
+        statement->Load(resource.partition, path, run.NewWarnings()),
+        "; load takes intact files in the table's format, and `skepctl ingest` converts others, "
+        "such as CSV"));
     for (const std::string& doubt : found) run.Warn(doubt);
   }
   SKEP_ASSIGN_OR_RETURN(const client::WriteResult result, statement->Finish());

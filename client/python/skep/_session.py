@@ -243,10 +243,11 @@ class Session:
         `schema` is a mapping such as {"id": "bigint"}, a schema of Arrow or Polars, or a frame, whose rows are not written.
         It includes the partition columns.
         """
-        if isinstance(schema, str) or (isinstance(schema, Mapping) and not hasattr(schema, "to_frame")):
-            if isinstance(schema, str) or not all(isinstance(kind, str) for kind in schema.values()):
-                raise invalid('give a frame, its schema or Hive type names, such as {"id": "bigint"}', field="schema")
+        is_plain = isinstance(schema, Mapping) and not hasattr(schema, "to_frame")
+        if is_plain and all(isinstance(kind, str) for kind in schema.values()):
             columns = [(name.lower(), kind) for name, kind in schema.items()]
+        elif is_plain or isinstance(schema, str):
+            raise invalid('give a frame, its schema or Hive type names, such as {"id": "bigint"}', field="schema")
         else:
             columns = _hive_types.columns_of(schema_of(schema))
         place = os.fspath(location) if location else ""

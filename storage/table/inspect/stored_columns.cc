@@ -152,10 +152,12 @@ bool StoredColumnCheck::names_in_files() const {
   return table_.format != FileFormat::kText && table_.format != FileFormat::kOther;
 }
 
-bool StoredColumnCheck::LastColumnTakesRest() const {
-  return !names_in_files() &&
-         AsciiEqualsIgnoreCase(
-             PropertyIgnoreCase(table_.properties, "serialization.last.column.takes.rest"), "true");
+absl::StatusOr<std::string> StoredColumnCheck::HarmToFields() const {
+  if (changed_.columns.size() != table_.schema.columns.size() && !names_in_files() &&
+      AsciiEqualsIgnoreCase(
+          PropertyIgnoreCase(table_.properties, "serialization.last.column.takes.rest"), "true"))
+    return "the last column takes the rest of each line";
+  return HarmToBinaryRcFile(table_, changed_);
 }
 
 absl::StatusOr<std::vector<Column>> StoredColumnCheck::ColumnsOf(const SourceFile& file) const {
@@ -206,11 +208,7 @@ absl::Status StoredColumnCheck::CheckFile(const SourceFile& file) {
   if (std::ranges::count(seen_, stored) > 0) return absl::OkStatus();
   seen_.push_back(stored);
   const std::vector<Column>& old_columns = table_.schema.columns;
-  SKEP_ASSIGN_OR_RETURN(
-      const std::string harm,
-      changed_.columns.size() != old_columns.size() && LastColumnTakesRest()
-          ? absl::StatusOr<std::string>("the last column takes the rest of each line")
-          : HarmToBinaryRcFile(table_, changed_));
+  SKEP_ASSIGN_OR_RETURN(const std::string harm, HarmToFields());
   if (!harm.empty()) return RefuseFile(file.path, harm);
   SKEP_ASSIGN_OR_RETURN(
       const auto before,

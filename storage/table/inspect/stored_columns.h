@@ -35,7 +35,7 @@ class StoredColumnCheck {
  private:
   absl::Status UseStorage(const PartitionStorage& storage);
   bool names_in_files() const;
-  bool LastColumnTakesRest() const;
+  absl::StatusOr<std::string> HarmToFields() const;
   absl::StatusOr<std::vector<Column>> ColumnsOf(const SourceFile& file) const;
   absl::Status RefuseFile(const std::string& path, const std::string& problem) const;
   absl::Status CheckFile(const SourceFile& file);

@@ -6,7 +6,6 @@ Needs the packages of tests/bench/cli/requirements.txt, and what tests/support/i
 
 import argparse
 import shutil
-import socket
 from functools import partial
 from pathlib import Path
 
@@ -14,6 +13,7 @@ import duckdb
 from bench_support import ROUNDS, daemon, peak_mib, report, run, seconds
 from compact_bench import Table, copy_and_sync, make_table
 
+from tests.support.failover.postgres_server import free_port
 from tests.support.hive.trino_client import run_statement
 from tests.support.storage.warehouses import real_server
 
@@ -78,8 +78,7 @@ def main() -> None:
     parser.add_argument("--skip", nargs="*", choices=["trino", "memory"], default=[])
     options = parser.parse_args()
     duckdb.sql("SET enable_progress_bar = false")
-    with socket.create_server(("127.0.0.1", 0)) as unused:
-        port = unused.getsockname()[1]
+    port = free_port()
     with daemon(options.build, options=["--thrift.listen", str(port)]) as (skepctl, home):
         measure(skepctl, home, options.rows, 0 if "trino" in options.skip else port)
         if "memory" not in options.skip:

@@ -7,7 +7,6 @@ peak. Against delta-rs the floor is 1.2, and for Skep's queries it is 4.
 """
 
 import os
-import socket
 import statistics
 import sys
 from collections import defaultdict
@@ -20,6 +19,7 @@ import deltalake
 import duckdb
 from bench_support import report, run, seconds, start_daemon, time_statements
 
+from tests.support.failover.postgres_server import free_port
 from tests.support.hive.trino_client import run_statement
 from tests.support.storage.warehouses import real_server
 
@@ -45,8 +45,7 @@ def sort_table(skepctl: list[str], name: str) -> None:
 
 def time_trino(build: Path, connect: Callable[[str], Any], count: int) -> None:
     """With a daemon of its own, so that the other figures are those of the default settings."""
-    with socket.create_server(("127.0.0.1", 0)) as unused:
-        port = unused.getsockname()[1]
+    port = free_port()
     with (start_daemon(build, options=["--thrift.listen", str(port)]) as daemon, connect(daemon.skepctl[-1]) as session,
           real_server("trino", SKEP_TRINO_METASTORE=f"thrift://127.0.0.1:{port}") as trino):
         def time_query(table: str, condition: str) -> float:
