@@ -278,12 +278,14 @@ Session Connect(const std::string& endpoint,
   return Session(Check(client::Session::Connect(options)));
 }
 
-Transaction Begin(const Session& session, bool read_only, bool serializable) {
+Transaction Begin(const Session& session, bool read_only, bool serializable, bool one_table) {
   using Mode = client::TransactionMode;
   using client::Isolation;
-  return Transaction(Check(session->Begin(
-      {.mode = read_only ? Mode::kReadOnly : Mode::kReadWrite,
-       .isolation = serializable ? Isolation::kSerializable : Isolation::kSnapshot})));
+  return Transaction(Check(
+      session->Begin({.mode = read_only ? Mode::kReadOnly : Mode::kReadWrite,
+                      .isolation = serializable ? Isolation::kSerializable : Isolation::kSnapshot,
+                      .keep_all_pinned = !one_table,
+                      .single_statement = one_table})));
 }
 
 void Lock(const Transaction& txn,

@@ -155,10 +155,10 @@ class Session:
     def transaction(self, *, read_only: bool = False, serializable: bool = False) -> Transaction:
         """Begins a transaction. A background thread keeps its lease until it ends.
 
+        Since it may still read any table, it delays the cleaning of all of them.
         The commit of a serializable one also conflicts if what it has read has changed since its snapshot.
         """
-        native = self._native.begin(read_only, serializable)
-        return Transaction(native, self._describe, self._qualify, read_only, self._lock_wait_ms, self._blocks, self._cache)
+        return self._begin(read_only=read_only, serializable=serializable, one_table=False)
 
     def write(
         self,
@@ -200,7 +200,7 @@ class Session:
         The snapshot lasts, and delays cleaning, until the session is closed or the result and its lazy scans are released.
         """
         self._refuse_in_block("use the transaction's methods")
-        self._reads.add(txn := self.transaction(read_only=True))
+        self._reads.add(txn := self._begin(read_only=True))
         return txn.read(table, columns=columns, where=where, timestamps=timestamps, as_of=as_of)
 
     def sql(self, statement: str, parameters: Sequence[object] = (), *, timestamps: TimeUnit = "us") -> SqlResult:
@@ -267,7 +267,7 @@ class Session:
         """Removes a table from the catalog. With `purge`, the server deletes its files once no reader needs them."""
         table = self._qualify(table)
         # The drop's own wait cannot be interrupted, so first outwait the table's users in a transaction that can.
-        with self.transaction() as txn:
+        with self._begin() as txn:
             txn.lock(table, exclusive=True)
         self._native.drop_table(table, purge, self._lock_wait_ms)
 
@@ -353,6 +353,11 @@ class Session:
         """Returns the queued, running and recently finished compactions."""
         reply = self._list("CompactionService.ListCompactions", table=self._name(table))
         return [_listings.compaction(item) for item in reply["compactions"]]
+
+    def _begin(self, *, read_only: bool = False, serializable: bool = False, one_table: bool = True) -> Transaction:
+        """With `one_table`, the transaction holds up neither the cleaning nor the sorting of other tables."""
+        native = self._native.begin(read_only, serializable, one_table)
+        return Transaction(native, self._describe, self._qualify, read_only, self._lock_wait_ms, self._blocks, self._cache)
 
     def _create(self, table: str, columns: list[tuple[str, str]], keys: list[str], **options: Any) -> None:
         """With a `txn_id`, only that transaction sees the table until it commits."""

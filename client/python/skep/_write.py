@@ -60,7 +60,7 @@ def _begin(
         if known is not None and mode == "create":
             message = f'{table} exists; pass mode="append", "overwrite" or "upsert"'
             raise AlreadyExistsError(message, "ALREADY_EXISTS", {"name": table})
-        txn = session.transaction()
+        txn = session._begin()
         try:
             if known is None:
                 session._create(table, _hive_types.columns_of(schema), keys, txn_id=txn.id)

@@ -35,6 +35,16 @@ class Transactions(PackageTest):
         self.session.compact(table, "rebalance")
         self.assertEqual(self.values(table), [2])
 
+    def test_a_table_that_is_first_used_after_its_compaction_has_its_snapshot(self):
+        other, table = self.table({"k": "int"}), self.table({"k": "int"})
+        self.session.write(table, pa.table({"k": [1]}), mode="append")
+        with self.session.transaction(read_only=True) as txn:
+            txn.read(other).to_arrow()
+            self.session.write(table, pa.table({"k": [2]}), mode="append")
+            self.session.compact(table)
+            wait_for(lambda: f"transaction {txn.id} " in self.ctl("explain", "cleaner", table), "the cleaner")
+            self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1])
+
     def test_a_rebalance_does_not_wait_for_a_stream_into_another_table(self):
         other, table = self.table({"k": "int"}), self.table({"k": "int"})
         self.session.write(table, pa.table({"k": [1]}), mode="append")
