@@ -90,6 +90,7 @@ absl::StatusOr<std::unique_ptr<Transaction>> BeginReplication(
     const std::string name = (kReplicationLockPrefix + database).substr(0, kLongestName);
     at_once.locks.push_back({name, "", "", LockMode::kExclusive});
   }
+  at_once.single_statement = true;  // it changes no row by its id
   BeginOptions waiting = at_once;
   waiting.lock_options = lock;
   while (true) {

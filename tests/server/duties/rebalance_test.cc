@@ -168,6 +168,28 @@ TEST_F(RebalanceBesideWriters, ItWaitsAMinuteAndThenUntilThatTransactionEnds) {
   EXPECT_EQ(Row().state, kReadyForCleaning);
 }
 
+TEST_F(RebalanceBesideWriters, AnOpenEndedTransactionOfAnotherTableHoldsItUp) {
+  world_.CreateTable("other", "p int");
+  const auto open_on_other = [&](bool open_ended) {
+    const auto opened = world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
+      return s.Open({.user = "etl", .open_ended = open_ended}, now, unit);
+    });
+    world_.Allocate(opened->first, "other");
+    return opened->first;
+  };
+  TxnId late;
+  Ask();
+  Work([&] {
+    open_on_other(false);
+    late = open_on_other(true);
+  });
+  Wait(std::chrono::seconds(30));
+  EXPECT_EQ(Row().state, kWorking);
+  world_.Abort(late);
+  Wait(std::chrono::seconds(1));
+  EXPECT_EQ(Row().state, kReadyForCleaning);
+}
+
 TEST_F(RebalanceBesideWriters, AStreamIntoAnotherPartitionDoesNotHoldItUp) {
   Ask();
   const TxnId lower = BeginAppend("p=2");
