@@ -465,7 +465,7 @@ absl::StatusOr<int> RunCommand(Run& run, const Compact& given) {
                                                   : " matches no partition");
     if (!options.due && options.where.empty() && !targets.conditions.empty())
       return MakeError(ErrorReason::kInvalidRequest, none + "; SHOW PARTITIONS lists them");
-    run.Say(none + ": nothing to compact");
+    if (targets.code == kDone) run.Say(none + ": nothing to compact");
   }
   if (run.global().dry_run) {
     Json plans = Json::array();
