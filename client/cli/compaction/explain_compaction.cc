@@ -38,7 +38,7 @@ std::string CleanerText(const v1::ExplainCleanerResponse& reply, const TimeCells
           pin.txn_id(),
           known ? fmt::format(" of {}, opened {}", OwnerOf(pin), times.Show(pin.open_time())) : "",
           pin.snapshot_seq(),
-          pin.every_table() ? ", pins every table until it names one" : "",
+          pin.every_table() ? ", pins every table" : "",
           pin.ended() ? ", just aborted, which its client may not know yet" : "");
     }
     text += ByForce(open);

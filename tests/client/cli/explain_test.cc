@@ -224,8 +224,7 @@ TEST(ExplainCleaner, NamesWhoPinsWhat) {
             "  waits: p=1/delta_0000001_0000001_0000\n"
             "  waits: evil\\x1b[2J\n"
             "  pinned by transaction 700 of ann@host1, opened 3h ago, snapshot 12, pins every "
-            "table until it "
-            "names one\n"
+            "table\n"
             "  by force: skepctl abort transactions 700 (what it wrote is lost)\n");
   EXPECT_EQ(world.Run({"explain", "cleaner"}), kDone);
   EXPECT_EQ(world.out, "nothing is waiting for the cleaner\n");
