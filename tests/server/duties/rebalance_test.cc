@@ -59,9 +59,13 @@ class RebalanceBesideWriters : public ::testing::Test {
 
   void Wait(std::chrono::seconds time) { world_.executor.Advance(time); }
 
-  void Lock(TxnId txn, const std::string& partition, LockKind kind, std::optional<WriteOp> op) {
+  void Lock(TxnId txn,
+            const std::string& partition,
+            LockKind kind,
+            std::optional<WriteOp> op,
+            const std::string& table = "t") {
     const auto answer = world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
-      return s.Lock({txn, {{{"sales", "t", partition}, kind, op}}}, now, unit);
+      return s.Lock({txn, {{{"sales", table, partition}, kind, op}}}, now, unit);
     });
     ASSERT_THAT(answer, IsOk());
     EXPECT_EQ(answer->state, LockState::kAcquired);
@@ -174,6 +178,7 @@ TEST_F(RebalanceBesideWriters, AnOpenEndedTransactionOfAnotherTableHoldsItUp) {
     const auto opened = world_.port.Do([&](state::State& s, state::Now now, state::Unit& unit) {
       return s.Open({.user = "etl", .open_ended = open_ended}, now, unit);
     });
+    Lock(opened->first, "p=1", LockKind::kSharedWrite, WriteOp::kInsert, "other");
     world_.Allocate(opened->first, "other");
     return opened->first;
   };

@@ -40,7 +40,7 @@ class Transactions(PackageTest):
         self.session.write(table, pa.table({"k": [1]}), mode="append")
         with self.session.transaction(read_only=True) as txn:
             txn.read(other).to_arrow()
-            self.session.write(table, pa.table({"k": [2]}), mode="append")
+            self.ctl("sql", f"INSERT INTO {table} VALUES (2)")
             self.session.compact(table)
             wait_for(lambda: f"transaction {txn.id} " in self.ctl("explain", "cleaner", table), "the cleaner")
             self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1])
