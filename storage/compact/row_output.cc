@@ -245,6 +245,37 @@ class GroupedDelivery {
   int64_t bytes_ = 0;
 };
 
+// Drains the `total` rows of `sorter` on another thread, to whose poll it sets `poll`.
+absl::Status EncodeSorted(table::RowSorter& sorter,
+                          int64_t total,
+                          const TaskRunner& runner,
+                          Action& poll,
+                          const MergeOptions& merge,
+                          const RowOutputOptions& options,
+                          BucketFiles* files) {
+  const Task own{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
+  PieceEncoder encoder(merge, options, own, files);
+  const table::SourceFile source{.path = options.rebalancing.scratch_dir};
+  int64_t written = 0;
+  const auto encode = [&](const format::BatchPtr& rows) {
+    const orc::AcidRun ids{.length = rows->num_rows()};
+    return encoder.AddRenumbered(std::exchange(written, written + ids.length),
+                                 total,
+                                 {&source, {&ids, 1}, rows, 0, ids.length},
+                                 {{0, ids.length}});
+  };
+  return runner.Run(2, [&](const Task& task) -> absl::Status {
+    if (task.index == 1)
+      return task.deliver([&] { return encoder.Finish([files] { return files->Close(); }); });
+    poll = task.poll;
+    GroupedDelivery delivery(task);
+    SKEP_RETURN_IF_ERROR(sorter.DrainBatches([&](const format::BatchPtr& rows) {
+      return delivery.Add(*rows, [&encode, rows] { return encode(rows); });
+    }));
+    return delivery.Flush();
+  });
+}
+
 // A rebalance with an order. Every row passes through one sorter: another thread decodes while it
 // is filled, and encodes while it is drained.
 absl::Status WriteSorted(fs::FileSystem& fs,
@@ -286,27 +317,7 @@ absl::Status WriteSorted(fs::FileSystem& fs,
     SKEP_RETURN_IF_ERROR(delivery.Flush());
     return task.deliver([files, &piece, merged] { return files->EndPiece(piece, merged); });
   }));
-  const Task own{.poll = options.poll, .deliver = [](const Action& action) { return action(); }};
-  PieceEncoder encoder(merge, options, own, files);
-  const table::SourceFile source{.path = options.rebalancing.scratch_dir};
-  int64_t written = 0;
-  const auto encode = [&](const format::BatchPtr& rows) {
-    const orc::AcidRun ids{.length = rows->num_rows()};
-    return encoder.AddRenumbered(std::exchange(written, written + ids.length),
-                                 total,
-                                 {&source, {&ids, 1}, rows, 0, ids.length},
-                                 {{0, ids.length}});
-  };
-  return runner.Run(2, [&](const Task& task) -> absl::Status {
-    if (task.index == 1)
-      return task.deliver([&] { return encoder.Finish([files] { return files->Close(); }); });
-    poll = task.poll;
-    GroupedDelivery delivery(task);
-    SKEP_RETURN_IF_ERROR(sorter.DrainBatches([&](const format::BatchPtr& rows) {
-      return delivery.Add(*rows, [&encode, rows] { return encode(rows); });
-    }));
-    return delivery.Flush();
-  });
+  return EncodeSorted(sorter, total, runner, poll, merge, options, files);
 }
 
 }  // namespace

@@ -332,6 +332,19 @@ absl::Status TellServer(Session& session, const RepairPlan& plan) {
   return session.impl().Call(std::move(request)).status();
 }
 
+absl::Status MarkAndTellServer(Session& session,
+                               fs::FileSystem& fs,
+                               const TableRow& table,
+                               const RepairPlan& plan) {
+  std::set<std::string> added_to;
+  for (const RepairStep& step : plan.steps) {
+    if (step.action == RepairStep::Action::kAdopt || step.action == RepairStep::Action::kPutBack)
+      added_to.insert(step.partition);
+  }
+  SKEP_RETURN_IF_ERROR(MarkIfFirstLayout(session, fs, table, added_to));
+  return TellServer(session, plan);
+}
+
 // The server does this itself when it adopts the writes of a first stage.
 absl::Status HoldStreams(Session& session, const TableInfo& table, const RepairPlan& plan) {
   if (!plan.holds_streams_from || plan.is_first_stage) return absl::OkStatus();
@@ -395,13 +408,7 @@ absl::StatusOr<std::set<std::string>> CarryOut(Session& session,
     SKEP_RETURN_IF_ERROR(trash::SetAside(fs, top, name, now));
     set_aside.insert(trash::SetAsidePath(top, now));
   }
-  std::set<std::string> added_to;
-  for (const RepairStep& step : plan.steps) {
-    if (step.action == RepairStep::Action::kAdopt || step.action == RepairStep::Action::kPutBack)
-      added_to.insert(step.partition);
-  }
-  SKEP_RETURN_IF_ERROR(MarkIfFirstLayout(session, fs, current, added_to));
-  SKEP_RETURN_IF_ERROR(TellServer(session, plan));
+  SKEP_RETURN_IF_ERROR(MarkAndTellServer(session, fs, current, plan));
   return set_aside;
 }
 

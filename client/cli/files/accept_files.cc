@@ -43,7 +43,11 @@ absl::StatusOr<v1::CheckFilesResponse> FindDifferences(Run& run,
   return auditor.Check(target.name(), target.partition, suspects);
 }
 
-absl::Status MarkIfFromHive2(Run& run, const TableName& name, const v1::CheckFilesResponse& found) {
+absl::StatusOr<v1::CheckFilesResponse> AcceptDifferences(Run& run,
+                                                         FileAuditor& auditor,
+                                                         const Resource& target,
+                                                         const v1::CheckFilesResponse& found) {
+  const TableName name = target.name();
   SKEP_ASSIGN_OR_RETURN(client::Session* const session, run.session());
   SKEP_ASSIGN_OR_RETURN(const auto reply, run.Call(client::RequestForTable(name)));
   SKEP_ASSIGN_OR_RETURN(const client::TableInfo table, client::TableInfoFromProto(reply.table()));
@@ -53,7 +57,8 @@ absl::Status MarkIfFromHive2(Run& run, const TableName& name, const v1::CheckFil
     SKEP_ASSIGN_OR_RETURN(const auto all, session->ListPartitions(name));
     partitions.insert(all.begin(), all.end());
   }
-  return client::MarkIfFirstLayout(*session, run.io().fs, table, partitions);
+  SKEP_RETURN_IF_ERROR(client::MarkIfFirstLayout(*session, run.io().fs, table, partitions));
+  return auditor.Accept(name, target.partition);
 }
 
 }  // namespace
@@ -76,8 +81,7 @@ absl::StatusOr<int> RunCommand(Run& run, const AcceptFiles& options) {
                 "Accept these? Rows of missing files are lost, rows that they deleted or replaced "
                 "may return, and unexpected and changed files are read."));
     if (answer == Answer::kNo) return Declined(run, "accepted");
-    SKEP_RETURN_IF_ERROR(MarkIfFromHive2(run, target.name(), reply));
-    SKEP_ASSIGN_OR_RETURN(reply, auditor.Accept(target.name(), target.partition));
+    SKEP_ASSIGN_OR_RETURN(reply, AcceptDifferences(run, auditor, target, reply));
   }
   SKEP_ASSIGN_OR_RETURN(Json json, JsonOf(reply));
   json["dryRun"] = run.global().dry_run;

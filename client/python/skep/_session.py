@@ -243,10 +243,10 @@ class Session:
         `schema` is a mapping such as {"id": "bigint"}, a schema of Arrow or Polars, or a frame, whose rows are not written.
         It includes the partition columns.
         """
-        is_plain = isinstance(schema, Mapping) and not hasattr(schema, "to_frame")
-        if is_plain and all(isinstance(kind, str) for kind in schema.values()):
-            columns = [(name.lower(), kind) for name, kind in schema.items()]
-        elif is_plain or isinstance(schema, str):
+        types = schema if isinstance(schema, Mapping) and not hasattr(schema, "to_frame") else None
+        if types is not None and all(isinstance(kind, str) for kind in types.values()):
+            columns = [(name.lower(), kind) for name, kind in types.items()]
+        elif types is not None or isinstance(schema, str):
             raise invalid('give a frame, its schema or Hive type names, such as {"id": "bigint"}', field="schema")
         else:
             columns = _hive_types.columns_of(schema_of(schema))
