@@ -52,6 +52,13 @@ bool NothingListens(const grpc::Status& status) {
          status.error_message().ends_with("No such file or directory");
 }
 
+// As a server with TLS does to a client without.
+bool HungUpAtOnce(const grpc::Status& status) {
+  const std::string message = status.error_message();
+  return message.starts_with("failed to connect") &&
+         (message.ends_with("Socket closed") || message.ends_with("Connection reset by peer"));
+}
+
 }  // namespace
 
 grpc::Status CallAndWait(const std::shared_ptr<grpc::Channel>& channel,
@@ -228,8 +235,14 @@ grpc::Status Connection::Call::Finish(const grpc::Status& status) {
       connection_.changed_.SignalAll();
     }
   }
-  if (IsFromOlderDaemon(status))
-    return ToGrpc(DaemonTooOld("skepd at " + connection_.addresses_[address_].endpoint, kVersion));
+  const auto& [endpoint, credentials] = connection_.addresses_[address_];
+  if (IsFromOlderDaemon(status)) return ToGrpc(DaemonTooOld("skepd at " + endpoint, kVersion));
+  if (HungUpAtOnce(status) && credentials.tls_ca.empty() && !endpoint.starts_with("unix:")) {
+    return {status.error_code(),
+            status.error_message() + "; " + endpoint +
+                " probably uses TLS, so set SKEP_TLS_CA to the file of the CA that signed its "
+                "certificate"};
+  }
   // By this connection, or by a daemon that would not wait for it any longer.
   if (status.error_code() != grpc::StatusCode::CANCELLED) return status;
   return {grpc::StatusCode::UNAVAILABLE, "the daemon stopped serving during the call"};

@@ -76,7 +76,8 @@ std::string ErrorText(std::string_view what,
   std::string_view remedy = Remedy(status);
   std::string connection;
   if (reason == ErrorReason::kUnspecified && status.code() == absl::StatusCode::kUnavailable &&
-      !status.GetPayload(client::kAboutTargetPayload)) {
+      !status.GetPayload(client::kAboutTargetPayload) &&
+      !absl::StrContains(message, "SKEP_TLS_CA")) {
     connection = "No answer from " + std::string(endpoint) +
                  ": is skepd running there (systemctl status skepd)? To use another server, give "
                  "--endpoint.";

@@ -16,7 +16,7 @@ import urllib.request
 from tests.support.daemon.certificates import make_certificate
 from tests.support.daemon.secure_daemon import SecureDaemonTest
 from tests.support.harness import skip, wait_for
-from tests.support.launcher import SKEPD, run
+from tests.support.launcher import SKEPCTL, SKEPD, run
 
 
 def certificate(name):
@@ -77,7 +77,8 @@ class OptionalCertificates(Tls):
     def test_the_client_verifies_the_server(self):
         token = ("--token-file", "operator.token", "status")
         self.refused(6, "check --tls-ca", *self.remote(ca="other-ca"), *token)
-        self.refused(6, "check --tls-ca", "--endpoint", self.tcp(), *token)
+        self.refused(6, "uses TLS, so set SKEP_TLS_CA", "--endpoint", self.tcp(), *token)
+        run([SKEPCTL, "--endpoint", self.tcp(), *token], cwd=self.home, env={**os.environ, "SKEP_TLS_CA": "ca.crt"}).check_returncode()
         wrong_name = self.tcp().replace("127.0.0.1", "localhost")
         self.refused(6, "host name in its certificate", "--endpoint", wrong_name, "--tls-ca", "ca.crt", *token)
 
