@@ -182,7 +182,8 @@ std::tuple<int64_t, int64_t, std::vector<Batch>> FindRows(const Transaction& txn
                                                           const std::string& table,
                                                           const Strings& columns,
                                                           nb::handle batch,
-                                                          bool nanoseconds) {
+                                                          bool nanoseconds,
+                                                          const client::ReadCache* cache) {
   const auto ids = ImportBatch(batch);
   const auto write_ids = ValuesOf<int64_t>(*ids, "writeid"),
              row_ids = ValuesOf<int64_t>(*ids, "rowid");
@@ -193,7 +194,11 @@ std::tuple<int64_t, int64_t, std::vector<Batch>> FindRows(const Transaction& txn
   for (int64_t i = 0; i < ids->num_rows(); ++i)
     wanted[partitions.GetString(i)].emplace_back(orc::AcidKey{write_ids[i], buckets[i], row_ids[i]},
                                                  i);
-  auto found = Check(client::FindRows(txn->core(), NameOf(table), columns, std::move(wanted)));
+  auto found = Check(client::FindRows(txn->core(),
+                                      NameOf(table),
+                                      columns,
+                                      std::move(wanted),
+                                      cache != nullptr ? cache->impl() : nullptr));
   std::vector<Batch> batches;
   for (auto& [stored, numbers] : found.batches) {
     const auto rows = Check(format::FromVocabulary(
@@ -465,7 +470,7 @@ void DefineTransaction(nb::module_& module) {
       .def("check_missed_rows", CheckMissedRows, Unlocked())
       .def("read", OpenReader, nb::arg(), nb::arg(), nb::arg().none(), Unlocked())
       .def("splits", PlanSplits)
-      .def("find_rows", FindRows)
+      .def("find_rows", FindRows, nb::arg(), nb::arg(), nb::arg(), nb::arg(), nb::arg().none())
       .def("write", OpenWriter, Unlocked())
       .def("add_columns", AddColumns, Unlocked())
       .def("merge", Merge);

@@ -44,14 +44,16 @@ absl::Status AddMatches(fs::FileSystem& fs, Split split, const NumberedIds& ids,
 absl::StatusOr<FoundRows> FindRows(const std::shared_ptr<TransactionCore>& core,
                                    const TableName& table,
                                    const std::vector<std::string>& columns,
-                                   WantedRows wanted) {
+                                   WantedRows wanted,
+                                   std::shared_ptr<table::ScanCache> tails) {
   SKEP_ASSIGN_OR_RETURN(const TableInfo info, core->GetTable(table));
   if (!HasRowIds(info.kind))
     return MakeError(ErrorReason::kOperationNotAllowed,
                      "only the rows of a full-ACID table have ids",
                      {{"operation", "read"}});
   fs::UriFileSystem files;
-  SKEP_ASSIGN_OR_RETURN(const auto scan, SnapshotScan::Open(core, files, table, {}));
+  SKEP_ASSIGN_OR_RETURN(const auto scan,
+                        SnapshotScan::Open(core, files, table, {.cache = std::move(tails)}));
   std::erase_if(scan->partitions(), [&](const auto& one) { return !wanted.contains(one.name); });
   FoundRows found{scan->table().id, scan->numbering()};
   const auto search = [&](const std::string& name, const table::Scan& whole) -> absl::Status {

@@ -14,6 +14,7 @@
 #include "client/session/transaction_core.h"
 #include "storage/format/data_format.h"
 #include "storage/format/orc/tail.h"
+#include "storage/table/scan_cache.h"
 
 namespace skep::client {
 
@@ -27,11 +28,13 @@ struct FoundRows {
   std::vector<std::pair<format::BatchPtr, std::vector<int64_t>>> batches = {};
 };
 
-// Rows that the snapshot does not see are left out. `columns` may be empty. Errors: those of
-// TableReader; kOperationNotAllowed unless the table is full ACID.
+// Rows that the snapshot does not see are left out. `columns` may be empty. `tails` keeps the tails
+// of the table's files, and may be null. Errors: those of TableReader; kOperationNotAllowed unless
+// the table is full ACID.
 absl::StatusOr<FoundRows> FindRows(const std::shared_ptr<TransactionCore>& core,
                                    const TableName& table,
                                    const std::vector<std::string>& columns,
-                                   WantedRows wanted);
+                                   WantedRows wanted,
+                                   std::shared_ptr<table::ScanCache> tails);
 
 }  // namespace skep::client

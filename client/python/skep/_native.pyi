@@ -89,7 +89,9 @@ class Transaction:
     def read(self, table: str, options: ReadOptions, cache: ReadCache | None, /) -> Reader: ...
     def splits(self, table: str, options: ReadOptions, split_bytes: int, /) -> tuple[list[str], list[str]]:
         """Returns the splits and the warnings."""
-    def find_rows(self, table: str, columns: Sequence[str], ids: object, nanoseconds: bool, /) -> tuple[int, int, list[Batch]]:
+    def find_rows(
+        self, table: str, columns: Sequence[str], ids: object, nanoseconds: bool, cache: ReadCache | None, /
+    ) -> tuple[int, int, list[Batch]]:
         """Returns the table's id and numbering, and batches whose last column is each row's index in `ids`."""
     def write(self, table: str, kind: WriteKind, /) -> Writer: ...
     def add_columns(self, table: str, columns: Sequence[tuple[str, str]], /) -> None: ...

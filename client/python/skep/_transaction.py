@@ -316,7 +316,7 @@ class Transaction:
             yield from _with_exact_timestamps(functools.partial(_read_with_ids, split))
 
     def _find(self, table: str, columns: list[str], wanted: pa.RecordBatch) -> list[tuple[pa.RecordBatch, pa.Array]]:
-        found = _with_exact_timestamps(lambda unit: self._native.find_rows(table, columns, wanted, is_nanoseconds(unit)))
+        found = _with_exact_timestamps(lambda unit: self._native.find_rows(table, columns, wanted, is_nanoseconds(unit), self._cache))
         return _row_ids.locate(table, wanted, *found)
 
     @contextlib.contextmanager
