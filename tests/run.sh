@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs what is missing, builds, runs the tests. Exits non-zero on any failure.
 #
-#   tests/run.sh            the tests, with short seed loops, and the linters; with CI set, a skipped test is a failure
+#   tests/run.sh            the tests, with short seed loops; with CI set, a skipped test is a failure
+#   tests/run.sh --full     also the longest suites and the linters; every other flag includes this
 #   tests/run.sh --readers  also has real Trino, Hive and ORC libraries read generated tables, tries the Spark jars, and builds
 #                           the manual's site; CI runs this
 #   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
@@ -22,8 +23,8 @@ source "$(dirname "$0")/../deploy/toolchain.sh"
 cd "$root"
 mode="${1:-}"
 case "$mode" in
-  "" | --readers | --asan | --tsan | --interop | --release | --packages | --portable | --container | --debian13 | --arm64 | --all) ;;
-  *) sed -n '2,18p' "$0"; exit 2 ;;
+  "" | --full | --readers | --asan | --tsan | --interop | --release | --packages | --portable | --container | --debian13 | --arm64 | --all) ;;
+  *) sed -n '2,19p' "$0"; exit 2 ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
 jobs="$(nproc)"
@@ -54,6 +55,12 @@ build_and_test() {  # build_and_test PRESET
 }
 
 if [[ "$mode" == --all || "$mode" == --interop ]]; then build dev; else deploy/quick-build.sh --tests; fi
+if [[ -z "$mode" ]]; then
+  run dev -LE 'slow|interop' -E "^($(grep -v '^#' tests/long_suites.txt | paste -sd '|'))\$"
+  echo "all tests passed; tests/run.sh --full adds the longest suites and the linters"
+  exit
+fi
+
 # The linters use the time that the tests spend waiting.
 nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
 lint=$!

@@ -14,4 +14,4 @@ git clone --quiet "$root" "$system/srv/skep"
 fixtures="${SKEP_FIXTURES:-$root/../shared/fixtures}" binds=()
 [[ ! -d "$fixtures" ]] || binds=("--bind-ro=$(realpath "$fixtures"):/srv/shared/fixtures" --setenv=CI=true)
 systemd-nspawn --quiet --register=no --keep-unit --as-pid2 --console=pipe --directory "$system" --chdir /srv/skep \
-  "${binds[@]}" bash -c 'deploy/quickstart.sh && tests/run.sh' </dev/null
+  "${binds[@]}" bash -c 'deploy/quickstart.sh && tests/run.sh --full' </dev/null
