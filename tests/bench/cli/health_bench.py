@@ -4,7 +4,6 @@
 import argparse
 import contextlib
 import os
-import socket
 import statistics
 import subprocess
 import threading
@@ -16,6 +15,8 @@ from pathlib import Path
 
 from bench_support import ROUNDS, daemon, report, run, seconds
 
+from tests.support.ports import free_port
+
 SMALL_TABLES = 400
 COMMITS = 2000
 COMMIT_ROUNDS = 15
@@ -23,8 +24,7 @@ COMMIT_ROUNDS = 15
 
 class Site:
     def __init__(self, stack: contextlib.ExitStack, build: Path, partitions: int) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.address = f"127.0.0.1:{probe.getsockname()[1]}"
+        self.address = f"127.0.0.1:{free_port()}"
         skepctl, self.home = stack.enter_context(daemon(build, options=["--monitor.listen", self.address]))
         self.skepctl = [*skepctl, "--quiet", "--timeout", "1h"]
         run(self.skepctl, "sql", "".join(f"CREATE TABLE s{n} AS SELECT 1 AS k;" for n in range(SMALL_TABLES)))

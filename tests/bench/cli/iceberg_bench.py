@@ -13,8 +13,8 @@ import duckdb
 from bench_support import ROUNDS, daemon, peak_mib, report, run, seconds
 from compact_bench import Table, copy_and_sync, make_table
 
-from tests.support.failover.postgres_server import free_port
 from tests.support.hive.trino_client import run_statement
+from tests.support.ports import free_port
 from tests.support.storage.warehouses import real_server
 
 

@@ -6,7 +6,6 @@ import bisect
 import contextlib
 import os
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -18,6 +17,7 @@ from pathlib import Path
 
 from bench_support import run, seconds
 
+from tests.support.ports import free_port
 from tests.support.storage.mock_s3 import MockS3, document, element
 from tests.support.storage.mock_server import Reply, Request
 from tests.support.storage.warehouses import environment_without_settings, warehouse_on_mock_s3
@@ -165,8 +165,7 @@ def main() -> None:
             small_write = use("write the small table", "INSERT INTO small VALUES (8)", "")
         with start():
             ratio = use("write one partition of the large table", "INSERT INTO large VALUES (8, '1')", "") / small_write
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+        port = free_port()
 
         def allocate(what: str) -> float:
             requests, took = server.requests, seconds(lambda: allocate_as_engine(options.build, port))

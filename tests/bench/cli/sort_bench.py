@@ -19,8 +19,8 @@ import deltalake
 import duckdb
 from bench_support import report, run, seconds, start_daemon, time_statements
 
-from tests.support.failover.postgres_server import free_port
 from tests.support.hive.trino_client import run_statement
+from tests.support.ports import free_port
 from tests.support.storage.warehouses import real_server
 
 ROWS = 10_000_000

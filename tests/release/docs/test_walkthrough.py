@@ -3,7 +3,6 @@
 import dataclasses
 import os
 import shutil
-import socket
 import subprocess
 import tempfile
 import unittest
@@ -12,6 +11,7 @@ from pathlib import Path
 from transcript import Shell, steps_of
 
 from tests.support.paths import ROOT, SERVERS
+from tests.support.ports import free_port
 
 README, GETTING_STARTED, TUTORIAL = ROOT / "README.md", ROOT / "docs/getting-started.md", ROOT / "docs/tutorial.md"
 
@@ -45,8 +45,7 @@ class ReaderTest(unittest.TestCase):
         (self.home / name).symlink_to(target)
 
     def follow(self, page, with_trino=False):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = str(free.getsockname()[1])
+        port = str(free_port())
         self.assertEqual(self.shell.run(f"cd '{self.checkout}'"), (0, ""))
         steps = list(steps_of(page))
         self.assertTrue(any(step.output for step in steps), f"{page} shows no output")

@@ -15,8 +15,9 @@ from bare_root import CA_FILE, SOURCE, USER, BareRoot, succeed
 from confluent_kafka import Producer
 
 from tests.support.daemon.certificates import make_certificate
-from tests.support.failover.postgres_server import Postgres, free_port
+from tests.support.failover.postgres_server import Postgres
 from tests.support.launcher import Skepd, run
+from tests.support.ports import free_port
 from tests.support.storage.mock_s3 import MockS3
 from tests.support.storage.warehouses import real_server, s3_warehouse, warehouse_on_mock_s3
 

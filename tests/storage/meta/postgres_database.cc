@@ -17,7 +17,10 @@ namespace {
 std::string StartPostgresServer() {
   const skep::testing::TempDir dir;
   const std::string file = dir.path() + "/url";
-  const std::string command = SKEP_TEST_DIR "/../../support/failover/postgres_server.py " + file;
+  const std::string command =
+      "cd " SKEP_TEST_DIR
+      "/../../.. && exec python3 -B -m tests.support.failover.postgres_server " +
+      file;
   static FILE* const input = ::popen(command.c_str(), "we");  // NOLINT(cert-env33-c)
   SKEP_CHECK(input != nullptr);
   std::string url;

@@ -11,8 +11,9 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from tests.support.failover.postgres_server import Postgres, free_port
+from tests.support.failover.postgres_server import Postgres
 from tests.support.launcher import SKEPCTL, Skepd, command_with, run, wait_for
+from tests.support.ports import free_port
 
 LEASE = 2  # seconds
 

@@ -4,26 +4,17 @@
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
-from contextlib import suppress
 from pathlib import Path
+
+from tests.support.ports import free_port
 
 DEBIAN_BIN = max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]), default=None)
 BIN = Path(DEBIAN_BIN or shutil.which("initdb")).parent
 AS_OWNER = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
-
-
-def free_port() -> int:
-    """Below the range from which outgoing connections take theirs, since a standby binds its port late."""
-    while True:
-        port = 10_000 + int.from_bytes(os.urandom(2), "big") % 20_000
-        with socket.socket() as probe, suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
 
 
 class Postgres:

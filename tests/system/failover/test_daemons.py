@@ -9,9 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.support.daemon.certificates import make_certificate
 from tests.support.daemon.secure_daemon import Client
 from tests.support.failover.group import Daemon, GroupTest
-from tests.support.failover.postgres_server import free_port
 from tests.support.harness import times_out, wait_for
 from tests.support.launcher import SKEPD
+from tests.support.ports import free_port
 
 
 class TakeoverTest(GroupTest):

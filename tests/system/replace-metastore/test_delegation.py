@@ -9,10 +9,10 @@ import time
 from pathlib import Path
 
 from tests.support.failover.group import GroupTest
-from tests.support.failover.postgres_server import free_port
 from tests.support.hive.java_client import java_command
 from tests.support.hive.metastore_servers import running
 from tests.support.launcher import wait_for
+from tests.support.ports import free_port
 
 PRINCIPALS = {"hive": "hive/localhost", "HTTP": "HTTP/localhost", "skep": "skep"}
 GONE = "has expired, was cancelled"

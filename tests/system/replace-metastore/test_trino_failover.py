@@ -3,10 +3,10 @@
 import signal
 
 from tests.support.failover.group import GroupTest
-from tests.support.failover.postgres_server import free_port
 from tests.support.harness import wait_for
 from tests.support.hive.metastore_servers import running
 from tests.support.hive.trino_client import run_statement
+from tests.support.ports import free_port
 
 
 class TrinoFailover(GroupTest):

@@ -1,9 +1,9 @@
 """TLS, tokens, roles and wrong settings."""
 
 from tests.support.daemon.certificates import make_certificate
-from tests.support.failover.postgres_server import free_port
 from tests.support.harness import SKEPCTL
 from tests.support.launcher import run
+from tests.support.ports import free_port
 from tests.support.python.spark_harness import SparkTest, new_session
 
 

@@ -12,12 +12,12 @@ from hive_types import ttypes as hive
 from thrift.Thrift import TApplicationException
 
 from tests.support.failover.group import GroupTest
-from tests.support.failover.postgres_server import free_port
 from tests.support.hive.catalog_harness import CatalogTest, partition_of, text_table
 from tests.support.hive.events import TRANSACTIONS, Follower, current_id, events_after, fire, message_of, object_of
 from tests.support.hive.metastore_servers import protocol_of
 from tests.support.hive.thrift_client import MetastoreService
 from tests.support.launcher import run, wait_for
+from tests.support.ports import free_port
 
 
 class LogTest(CatalogTest):
