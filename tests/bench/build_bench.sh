@@ -2,7 +2,7 @@
 # Usage: tests/bench/build_bench.sh COMMIT...
 #
 # Times the README's two commands in a new clone of each commit, without ccache. Downloads of pinned libraries count, and
-# Debian's packages do if they are missing. A commit takes half an hour on two cores.
+# Debian's packages do if they are missing. A commit takes up to 45 minutes on two cores.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/../.." && pwd)"
 (($#)) || { sed -n '2,5p' "$0"; exit 2; }
