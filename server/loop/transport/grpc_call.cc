@@ -1,5 +1,7 @@
 #include "server/loop/transport/grpc_call.h"
 
+#include <zlib.h>
+
 #include <memory>
 #include <string_view>
 #include <utility>
