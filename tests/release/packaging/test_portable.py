@@ -14,6 +14,7 @@ from pathlib import Path
 from bare_root import CA_FILE, SOURCE, USER, BareRoot, succeed
 from confluent_kafka import Producer
 
+from tests.release.docs.transcript import matches, steps_of
 from tests.support.daemon.certificates import make_certificate
 from tests.support.failover.postgres_server import Postgres
 from tests.support.launcher import Skepd, run
@@ -22,6 +23,7 @@ from tests.support.storage.mock_s3 import MockS3
 from tests.support.storage.warehouses import real_server, s3_warehouse, warehouse_on_mock_s3
 
 PACKAGES = Path(os.environ["SKEP_PACKAGES"])
+README = list(steps_of(SOURCE / "README.md"))
 FILL = "CREATE TABLE t (k int); INSERT INTO t VALUES (1), (2); UPDATE t SET k = 40 WHERE k = 1; ALTER TABLE t COMPACT 'major' AND WAIT"
 
 
@@ -46,6 +48,11 @@ class RootTest(unittest.TestCase):
 
     def assert_filled(self, *arguments):
         self.assertEqual(self.ctl(*arguments, "sql", "-o", "hive", "SELECT sum(k) FROM t"), "42\n")
+
+    def follow_the_readme(self, path):
+        for step in (step for step in README if not step.mark):
+            printed = self.root.run("/bin/sh", "-c", f"exec 2>&1; {step.command}", PATH=path)
+            self.assertTrue(matches(step.output, printed), f"{step.place} printed:\n{printed}")
 
 
 class Tarball(RootTest):
@@ -72,6 +79,9 @@ class Tarball(RootTest):
         query = "SELECT current_user(), from_utc_timestamp(TIMESTAMP '2024-07-01 00:00:00', 'Europe/Berlin')"
         self.assertEqual(self.ctl("sql", "-o", "hive", query), "ann\t2024-07-01 02:00:00\n")
 
+    def test_the_examples_of_the_readme(self):
+        self.follow_the_readme("/home/ann/any where/bin")
+
     def test_parquet_is_loaded_at_its_first_use(self):
         self.start()
         self.assertNotIn("parquet", succeed("ldd", self.root.home / "any where/bin/skepctl"))
@@ -93,7 +103,8 @@ class Tarball(RootTest):
 
     def test_tls(self):
         address = f"127.0.0.1:{free_port()}"
-        self.start("--server.listen", address, "--tls.cert-file", "/home/ann/server.crt", "--tls.key-file", "/home/ann/server.key")
+        self.start("--server.listen", address, "--auth.trusted", "127.0.0.1",
+                   "--tls.cert-file", "/home/ann/server.crt", "--tls.key-file", "/home/ann/server.key")
         self.ctl("-e", address, "--tls-ca", "ca.crt", "sql", FILL)
         self.assert_filled("-e", address, "--tls-ca", "ca.crt")
         self.fails("TLS|certificate", "-e", address, "--tls-ca", f"/{CA_FILE}", "--timeout", "2s", "status")
@@ -222,6 +233,9 @@ class Wheel(RootTest):
         self.root.run("venv/bin/pip", "install", "--cert", f"/{CA_FILE}", pyarrow, "duckdb", "pandas")
         self.root.run("venv/bin/pip", "install", "--no-index", "--find-links", ".", "skep-acid")
         print(python, {one["name"]: one["version"] for one in json.loads(self.root.run("venv/bin/pip", "list", "--format", "json"))})
+        self.follow_the_readme("/home/ann/venv/bin")
+        [program] = (step.command for step in README if "import skep" in step.command)
+        self.assertEqual(self.root.run("venv/bin/python", "-c", program + "\nprint(sorted(items['name']))"), "['NUT', 'bolt']\n")
         example, *_ = re.findall(r"(?s)```python\n(.*?)```", (SOURCE / "docs/python.md").read_text())
         self.root.run("venv/bin/python", "-c", example)
         for form, imports in {"orc": "skep, duckdb, pyarrow.parquet", "parquet": "pyarrow.parquet, duckdb, skep",
