@@ -1,6 +1,7 @@
 """SQLAlchemy, pandas and Polars on the dialect, and the public suites for dialects and for the DB-API."""
 
 import datetime
+import re
 import subprocess
 import sys
 import warnings
@@ -15,6 +16,8 @@ import skep.dbapi
 import skep.sqlalchemy
 import sqlalchemy as sa
 
+from tests.support.launcher import SKEPD, run
+from tests.support.paths import ROOT
 from tests.support.python.package_test import PackageTest
 
 
@@ -102,6 +105,12 @@ class Frames(PackageTest):
         frame = pl.DataFrame({"k": [1, None], "s": ["a", None], "at": [datetime.datetime(2026, 1, 2, 3, 4, 5, 6), None]})
         frame.write_database("d.polar", self.url)
         polars.testing.assert_frame_equal(pl.read_database("SELECT * FROM polar ORDER BY k", self.engine), frame)
+
+    def test_the_example_of_the_manual(self):
+        [example] = re.findall(r"(?s)needs SQLAlchemy -->\n```python\n(.*?)```", (ROOT / "docs/python.md").read_text())
+        done = run([sys.executable, "-c", example], cwd=self.home, env={**self.env, "PATH": str(Path(SKEPD).parent)})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.ctl("-e", self.home / "lake", "sql", "-o", "hive", "SELECT * FROM parts JOIN more USING (id)"), "1\n")
 
     def test_reflection(self):
         self.session.sql("CREATE TABLE d.rich (id int NOT NULL COMMENT 'key', amount decimal(9,2) DEFAULT 1, tags array<string>, "
