@@ -12,9 +12,8 @@ import threading
 import unittest
 from pathlib import Path
 
-from transcript import BLOCK, STEP
-
 from tests.support.paths import ROOT
+from tests.support.transcript import BLOCK, STEP
 
 SEARCHES = {
     "how do I add a column?": "tables",

@@ -1,7 +1,7 @@
 """Runs the examples of the manual's pages, and compares their results with the page.
 
 A page's examples run in order, in an empty directory whose local warehouse `lake` is SKEP_ENDPOINT, or else beside the daemon that
-situations.py gives the page. A `console` block is a transcript, as in transcript.py. The commands of an `sh` block must succeed,
+situations.py gives the page. A `console` block is a transcript, as in tests/support/transcript.py. The commands of an `sh` block must succeed,
 whatever they print. A `toml` block must be a valid configuration of the daemon.
 
 A `sql` block is a script for `skepctl sql`, and the `python` blocks of a page are one program. What such a block prints
@@ -24,9 +24,9 @@ from unittest import mock
 
 import skep
 from situations import HOST, SITUATIONS, as_shown, confirmed, on_host
-from transcript import BLOCK, NOT_COMMANDS, STEP, Shell, matches
 
 from tests.support.paths import ROOT
+from tests.support.transcript import BLOCK, NOT_COMMANDS, STEP, Shell, matches
 
 PAGES = ["tables", "ingest", "export", "sql", "python", "concurrency", "sql-statements", "table-properties", "file-formats",
          "history", "clustering", *SITUATIONS]

@@ -8,10 +8,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from transcript import Shell, steps_of
-
 from tests.support.paths import ROOT, SERVERS
 from tests.support.ports import free_port
+from tests.support.transcript import Shell, steps_of
 
 README, GETTING_STARTED, TUTORIAL = ROOT / "README.md", ROOT / "docs/getting-started.md", ROOT / "docs/tutorial.md"
 

@@ -14,13 +14,13 @@ from pathlib import Path
 from bare_root import CA_FILE, SOURCE, USER, BareRoot, succeed
 from confluent_kafka import Producer
 
-from tests.release.docs.transcript import matches, steps_of
 from tests.support.daemon.certificates import make_certificate
 from tests.support.failover.postgres_server import Postgres
 from tests.support.launcher import Skepd, run
 from tests.support.ports import free_port
 from tests.support.storage.mock_s3 import MockS3
 from tests.support.storage.warehouses import real_server, s3_warehouse, warehouse_on_mock_s3
+from tests.support.transcript import matches, steps_of
 
 PACKAGES = Path(os.environ["SKEP_PACKAGES"])
 README = list(steps_of(SOURCE / "README.md"))

@@ -1,7 +1,6 @@
 """SQLAlchemy, pandas and Polars on the dialect, and the public suites for dialects and for the DB-API."""
 
 import datetime
-import re
 import subprocess
 import sys
 import warnings
@@ -19,6 +18,7 @@ import sqlalchemy as sa
 from tests.support.launcher import SKEPD, run
 from tests.support.paths import ROOT
 from tests.support.python.package_test import PackageTest
+from tests.support.transcript import BLOCK
 
 
 class Compliance(PackageTest, dbapi20.DatabaseAPI20Test):
@@ -107,7 +107,7 @@ class Frames(PackageTest):
         polars.testing.assert_frame_equal(pl.read_database("SELECT * FROM polar ORDER BY k", self.engine), frame)
 
     def test_the_example_of_the_manual(self):
-        [example] = re.findall(r"(?s)needs SQLAlchemy -->\n```python\n(.*?)```", (ROOT / "docs/python.md").read_text())
+        [example] = (body for mark, _, body in BLOCK.findall((ROOT / "docs/python.md").read_text()) if mark == "not run, needs SQLAlchemy")
         done = run([sys.executable, "-c", example], cwd=self.home, env={**self.env, "PATH": str(Path(SKEPD).parent)})
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.ctl("-e", self.home / "lake", "sql", "-o", "hive", "SELECT * FROM parts JOIN more USING (id)"), "1\n")
