@@ -108,7 +108,7 @@ std::vector<std::string> GranteesOf(const std::vector<HiveObjectPrivilege>& gran
 
 // Unlike FormatTxnList, it writes no ranges, which Hive 3 cannot parse.
 std::string SpellOutTxnList(const TxnSnapshot& txns) {
-  ValidIds ids = txns.ids;
+  ValidIds ids = *txns.ids;
   std::erase(ids.open, txns.own.value());
   return fmt::format("{}:{}:{}:{}",
                      ids.high,
@@ -449,29 +449,29 @@ absl::StatusOr<std::vector<TxnInfo>> MetastoreClient::ListTxns() {
 
 absl::StatusOr<TxnSnapshot> MetastoreClient::GetTxnsOfHive2() {
   SKEP_ASSIGN_OR_RETURN(const auto info, Get("get_open_txns_info", &Stub::get_open_txns_info));
-  TxnSnapshot txns{.ids = {.high = info.txn_high_water_mark}};
+  ValidIds ids{.high = info.txn_high_water_mark};
   std::vector<int64_t> aborted;
   for (const TxnInfo& txn : info.open_txns) {
-    if (txn.id > txns.ids.high || txn.state == TxnState::COMMITTED) continue;
-    (txn.state == TxnState::ABORTED ? aborted : txns.ids.open).push_back(txn.id);
+    if (txn.id > ids.high || txn.state == TxnState::COMMITTED) continue;
+    (txn.state == TxnState::ABORTED ? aborted : ids.open).push_back(txn.id);
   }
-  std::ranges::sort(txns.ids.open);
+  std::ranges::sort(ids.open);
   std::ranges::sort(aborted);
-  txns.ids.aborted = IdSet::Of(aborted);
-  return txns;
+  ids.aborted = IdSet::Of(aborted);
+  return TxnSnapshot{.ids = std::move(ids)};
 }
 
 // A statement takes all its locks at once, so one that has them writes to no other table.
 absl::StatusOr<std::vector<WriteIdSnapshot>> MetastoreClient::GetWriteIdsOfHive2(
     std::span<const TableName> tables, const TxnSnapshot& txns) {
   std::map<int64_t, std::set<TableName>> locked;
-  if (!txns.ids.open.empty()) {
+  if (!txns.ids->open.empty()) {
     SKEP_ASSIGN_OR_RETURN(const auto locks, LocksIn(""));
     for (const ShowLocksResponseElement& lock : locks)
       locked[lock.txnid].insert({AsciiLower(lock.dbname), AsciiLower(lock.tablename)});
   }
   return Transformed(tables, [&](const TableName& table) {
-    WriteIdSnapshot list{.table = table, .ids = txns.ids};
+    WriteIdSnapshot list{.table = table, .ids = *txns.ids};
     std::erase_if(list.ids.open,
                   [&](int64_t id) { return locked.contains(id) && !locked[id].contains(table); });
     return list;

@@ -11,9 +11,11 @@ namespace {
 TxnSnapshot InvalidOnlyWithin(TxnSnapshot txns, int64_t first, int64_t last) {
   IdSet outside;
   outside.AddRange(1, first - 1);
-  outside.AddRange(last + 1, txns.ids.high);
-  txns.ids.aborted = txns.ids.aborted.Without(outside);
-  std::erase_if(txns.ids.open, [&](int64_t id) { return outside.Contains(id); });
+  outside.AddRange(last + 1, txns.ids->high);
+  ValidIds within = *txns.ids;
+  within.aborted = within.aborted.Without(outside);
+  std::erase_if(within.open, [&](int64_t id) { return outside.Contains(id); });
+  txns.ids = std::move(within);
   return txns;
 }
 
@@ -28,11 +30,11 @@ absl::StatusOr<WriteIdSnapshot> GetAllWriteIds(hive::MetastoreClient& metastore,
   SKEP_ASSIGN_OR_RETURN(WriteIdSnapshot list, metastore.GetWriteIds(table, txns));
   if (list.ids.IsValid(list.ids.high)) return list;
   SKEP_ASSIGN_OR_RETURN(WriteIdSnapshot all,
-                        metastore.GetWriteIds(table, TxnSnapshot{.ids = {.high = txns.ids.high}}));
+                        metastore.GetWriteIds(table, {.ids = ValidIds{.high = txns.ids->high}}));
   if (all.ids.high <= list.ids.high) return list;
 
   IdSet open = IdSet::Of(all.ids.open);
-  for (std::vector<IdSet::Interval> ranges = {{1, txns.ids.high}}; !ranges.empty();) {
+  for (std::vector<IdSet::Interval> ranges = {{1, txns.ids->high}}; !ranges.empty();) {
     const auto [first, last] = ranges.back();
     ranges.pop_back();
     SKEP_ASSIGN_OR_RETURN(const WriteIdSnapshot part,

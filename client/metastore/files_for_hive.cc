@@ -109,7 +109,7 @@ absl::StatusOr<std::string> FilesForHive::Compact(const std::string& partition,
 HiveVerdict FilesForHive::JudgeInHive(TxnId compaction) {
   if (compaction.is_none()) return HiveVerdict::kVisible;
   if (is_hive3_) return HiveVerdict::kAborted;
-  const int64_t gap = compaction.value() - hive_txns_.ids.high;
+  const int64_t gap = compaction.value() - hive_txns_.ids->high;
   if (gap > kLargestTxnGap && !ForbidsCleanup(table_.properties) &&
       c_.fs.RenamesAtomically(table_.location))
     return HiveVerdict::kAborted;
@@ -121,13 +121,13 @@ absl::Status FilesForHive::RaiseTxnCounter() {
   if (awaited_txn_.is_none()) return absl::OkStatus();
   const int64_t goal = std::exchange(awaited_txn_, {}).value() + 1;
   SKEP_ASSIGN_OR_RETURN(TxnSnapshot txns, c_.metastore.GetTxns());
-  if (const int64_t gap = goal - txns.ids.high; gap > kLargestTxnGap) {
+  if (const int64_t gap = goal - txns.ids->high; gap > kLargestTxnGap) {
     c_.warn(fmt::format("Hive's transaction counter must rise by {}, which takes about {} seconds",
                         gap,
                         gap / kTxnStep));
   }
-  while (!c_.options.dry_run && txns.ids.high + 1 < goal) {
-    const int64_t next = std::min(goal, txns.ids.high + kTxnStep);
+  while (!c_.options.dry_run && txns.ids->high + 1 < goal) {
+    const int64_t next = std::min(goal, txns.ids->high + kTxnStep);
     const absl::Status seeded = c_.metastore.SeedTxnIds(TxnId(next));
     // Readers see the new id only once it has been used.
     SKEP_ASSIGN_OR_RETURN(const TxnId used, OpenReadOnlyTxn(c_.metastore));
@@ -136,7 +136,7 @@ absl::Status FilesForHive::RaiseTxnCounter() {
     for (bool is_listed = true; is_listed;) {
       SKEP_RETURN_IF_ERROR(c_.options.poll());
       SKEP_ASSIGN_OR_RETURN(txns, c_.metastore.GetTxns());
-      is_listed = seeded.ok() && next < goal && txns.ids.IsOpen(next - 1);
+      is_listed = seeded.ok() && next < goal && txns.ids->IsOpen(next - 1);
       if (is_listed) c_.session.impl().clock().SleepFor(std::chrono::milliseconds(200));
     }
   }

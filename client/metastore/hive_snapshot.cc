@@ -230,7 +230,7 @@ absl::Status HiveSnapshot::Take(const TableChoice& choice) {
       unfinished_.push_back(entry);
     // Hive 4 marks a compaction as finished before it commits the transaction.
     if (table == tables_.end() || !HasOutput(entry) ||
-        (entry.txnId > 0 && (entry.txnId > txns_.ids.high || txns_.ids.IsOpen(entry.txnId))))
+        (entry.txnId > 0 && (entry.txnId > txns_.ids->high || txns_.ids->IsOpen(entry.txnId))))
       continue;
     compactions_.insert(entry.id);
     // Without the transaction, only its cleaning shows for certain that it has committed.

@@ -182,7 +182,7 @@ class MetastoreSurvey {
     if (!table.write_ids.ids.open.empty() || write_ids.ids.high != table.write_ids.ids.high) {
       *unfit = {Step::kStopWriters, "Hive has written it during the assessment"};
     } else if (std::ranges::any_of(entries, [&](const hive::CompactionEntry& entry) {
-                 return entry.txnId > txns.ids.high || txns.ids.IsOpen(entry.txnId);
+                 return entry.txnId > txns.ids->high || txns.ids->IsOpen(entry.txnId);
                })) {
       *unfit = {Step::kFinishCompactions, "Hive has compacted it during the assessment"};
     } else {

@@ -57,9 +57,9 @@ absl::StatusOr<TxnSnapshot> ListCache::Read(const v1::GetSnapshotResponse& answe
                                             const Named& named) {
   SKEP_ASSIGN_OR_RETURN(TxnSnapshot txns, wire::FromProto(answer, own));
   if (answer.has_change()) {
-    SKEP_ASSIGN_OR_RETURN(txns.ids, Follow(answer.change(), txns.ids.high, 0, named));
+    SKEP_ASSIGN_OR_RETURN(txns.ids, Follow(answer.change(), txns.ids->high, 0, named));
   }
-  Keep(TableName(), {0, answer.version(), txns.ids});
+  Keep(TableName(), {0, answer.version(), *txns.ids});
   return txns;
 }
 

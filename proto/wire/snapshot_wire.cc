@@ -91,7 +91,7 @@ absl::StatusOr<ValidIdsChange> FromProto(const v1::ValidIdsChange& from, int64_t
 
 void ToProto(const TxnSnapshot& from, v1::GetSnapshotResponse* to) {
   to->set_snapshot_seq(from.seq.value());
-  ToProto(from.ids, to->mutable_txns());
+  ToProto(*from.ids, to->mutable_txns());
 }
 
 absl::StatusOr<TxnSnapshot> FromProto(const v1::GetSnapshotResponse& from, TxnId own) {

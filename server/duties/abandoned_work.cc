@@ -19,8 +19,8 @@ bool RemoveAbandonedWork(fs::FileSystem& fs,
   bool running = false;
   for (const fs::DirEntry& entry : *entries) {
     const std::optional<TxnId> txn = acid::ParseCompactorTempDirName(entry.name);
-    if (txn && (*txn != spared || spared.is_none()) && txn->value() <= txns.ids.high &&
-        !txns.ids.IsOpen(txn->value())) {
+    if (txn && (*txn != spared || spared.is_none()) && txn->value() <= txns.ids->high &&
+        !txns.ids->IsOpen(txn->value())) {
       ended.push_back(*txn);
     } else {
       running |= txn.has_value();

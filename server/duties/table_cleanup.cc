@@ -23,7 +23,7 @@ bool HasAbortedOutput(const acid::Listing& listing,
                       const TxnSnapshot& txns) {
   return std::ranges::any_of(listing.dirs, [&](const acid::AcidDir& dir) {
     const TxnId txn = dir.name.visibility;
-    return txn > table.adopted_txn_bound && txns.ids.IsAborted(txn.value());
+    return txn > table.adopted_txn_bound && txns.ids->IsAborted(txn.value());
   });
 }
 

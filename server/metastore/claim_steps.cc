@@ -120,7 +120,7 @@ absl::StatusOr<state::ClaimedCompaction> MakeClaim(hive::MetastoreClient& client
   state::ClaimedCompaction claimed{.table = target.table};
   SKEP_ASSIGN_OR_RETURN(claimed.txns, client.GetTxns());
   claimed.txns.own = txn;
-  claimed.txns.ids.CutAt(txn.value());
+  claimed.txns.CutAt(txn);
   SKEP_ASSIGN_OR_RETURN(claimed.write_ids, client.GetWriteIds(target.table.name, claimed.txns));
   claimed.row.txn = txn;
   claimed.row.id = CompactionId(info.id);

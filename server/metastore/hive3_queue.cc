@@ -186,7 +186,7 @@ absl::Status Hive3Queue::Recover() {
   SKEP_ASSIGN_OR_RETURN(const TxnSnapshot txns, client_.GetTxns());
   for (const QueueRow& row : rows) {
     if (!row.worker.starts_with(kNamePrefix) || row.txn.is_none()) continue;
-    if (row.worker != owner_.agentInfo && txns.ids.IsOpen(row.txn.value())) continue;
+    if (row.worker != owner_.agentInfo && txns.ids->IsOpen(row.txn.value())) continue;
     SKEP_RETURN_IF_ERROR(CheckSameMetastore(row));
     if (same_metastore_) SKEP_RETURN_IF_ERROR(OkIfLost(ReleaseLost(row)));
   }

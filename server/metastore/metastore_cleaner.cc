@@ -95,13 +95,13 @@ absl::Status MetastoreCleaner::CleanEntry(const hive::CompactionEntry& entry,
                                           Pending& pending,
                                           const TxnSnapshot& txns,
                                           const StopCheck& check_stop) {
-  if (txns.ids.IsOpen(entry.txnId)) return absl::OkStatus();
-  const bool aborted = txns.ids.IsAborted(entry.txnId);
+  if (txns.ids->IsOpen(entry.txnId)) return absl::OkStatus();
+  const bool aborted = txns.ids->IsAborted(entry.txnId);
   // The metastore does not record it for a rebalance.
   if (pending.last_reader == 0) {
-    pending.last_reader = entry.nextTxnId > 0 ? entry.nextTxnId : txns.ids.high;
+    pending.last_reader = entry.nextTxnId > 0 ? entry.nextTxnId : txns.ids->high;
   }
-  if (!aborted && txns.ids.MinOpen() <= pending.last_reader) return absl::OkStatus();  // CL-5
+  if (!aborted && txns.ids->MinOpen() <= pending.last_reader) return absl::OkStatus();  // CL-5
 
   const TableName name{entry.dbname, entry.tablename};
   SKEP_ASSIGN_OR_RETURN(const Target target, FindCleanable(name, entry.partitionname));
@@ -117,7 +117,7 @@ absl::Status MetastoreCleaner::CleanEntry(const hive::CompactionEntry& entry,
     if (!aborted) {
       // What later compactions replaced is left for their own entries.
       request.obsolete = {now.write_ids, now.visibility, WriteId(highest)};
-      request.obsolete->visibility.txns.ids.CutAt(entry.txnId);
+      request.obsolete->visibility.txns.CutAt(TxnId(entry.txnId));
     }
     request.before_removal = [&](const acid::Removal&) { return check_stop(); };
     request.format = target.table.format;

@@ -19,7 +19,7 @@ bool IsAbandoned(const hive::CompactionEntry& entry, const TxnSnapshot& txns, Ti
   if (entry.start >= cutoff.time_since_epoch().count()) return false;
   // Hive compacts Iceberg tables without a transaction.
   if (entry.txnId == 0) return entry.workerid.starts_with(kNamePrefix);
-  return !txns.ids.IsOpen(entry.txnId);
+  return !txns.ids->IsOpen(entry.txnId);
 }
 
 // The compaction itself may be what kills its workers.

@@ -21,7 +21,7 @@ Visibility::Answer Visibility::Judge(TxnId visibility) const {
                                                                            : Answer::kVisible;
   }
   if (txns.IsVisible(visibility)) return Answer::kVisible;
-  return txns.ids.IsAborted(visibility.value()) ? Answer::kAborted : Answer::kInvisible;
+  return txns.ids->IsAborted(visibility.value()) ? Answer::kAborted : Answer::kInvisible;
 }
 
 absl::StatusOr<Selection> SelectDirectories(const Listing& listing,

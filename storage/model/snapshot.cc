@@ -161,7 +161,13 @@ void ValidIds::CutAt(int64_t highest) {
 }
 
 bool TxnSnapshot::IsVisible(TxnId id) const {
-  return id.is_none() || id == own || ids.IsValid(id.value());
+  return id.is_none() || id == own || ids->IsValid(id.value());
+}
+
+void TxnSnapshot::CutAt(TxnId highest) {
+  ValidIds cut = *ids;
+  cut.CutAt(highest.value());
+  ids = std::move(cut);
 }
 
 bool WriteIdSnapshot::IsValid(WriteId id) const {
@@ -211,15 +217,11 @@ WriteIdSnapshot EverythingVisible() {
   return snapshot;
 }
 
-TxnSnapshot AllTxnsVisible() {
-  TxnSnapshot snapshot;
-  snapshot.ids.high = INT64_MAX;
-  return snapshot;
-}
+TxnSnapshot AllTxnsVisible() { return {.ids = ValidIds{.high = INT64_MAX}}; }
 
 std::string FormatTxnList(const TxnSnapshot& snapshot) {
-  if (!snapshot.ids.IsOpen(snapshot.own.value())) return FormatIdFields(snapshot.ids, true);
-  ValidIds ids = snapshot.ids;
+  if (!snapshot.ids->IsOpen(snapshot.own.value())) return FormatIdFields(*snapshot.ids, true);
+  ValidIds ids = *snapshot.ids;
   std::erase(ids.open, snapshot.own.value());
   return FormatIdFields(ids, true);
 }

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -39,6 +41,26 @@ struct ValidIds {
   friend bool operator==(const ValidIds&, const ValidIds&) = default;
 };
 
+// A ValidIds that never changes, so that its copies can share the lists. Thread-safe.
+class SharedIds {
+ public:
+  SharedIds() : SharedIds(ValidIds()) {}
+  // NOLINTBEGIN(google-explicit-constructor)
+  SharedIds(ValidIds ids) : ids_(std::make_shared<const ValidIds>(std::move(ids))) {}
+  SharedIds(std::shared_ptr<const ValidIds> ids) : ids_(std::move(ids)) {}
+  // NOLINTEND(google-explicit-constructor)
+  // There is no move, which would leave a null pointer behind.
+  SharedIds(const SharedIds&) = default;
+  SharedIds& operator=(const SharedIds&) = default;
+
+  const ValidIds& operator*() const { return *ids_; }
+  const ValidIds* operator->() const { return ids_.get(); }
+  friend bool operator==(const SharedIds& a, const SharedIds& b) { return *a == *b; }
+
+ private:
+  std::shared_ptr<const ValidIds> ids_;
+};
+
 // The transactions that a snapshot sees: those of `ids`, 0 always.
 //
 // A list is never cut at its owner's id: `ids` is the state published by unit `seq`. `own` is
@@ -46,10 +68,11 @@ struct ValidIds {
 // itself.
 struct TxnSnapshot {
   CommitSeq seq;
-  ValidIds ids;
+  SharedIds ids;
   TxnId own;
 
   bool IsVisible(TxnId id) const;
+  void CutAt(TxnId highest);
   friend bool operator==(const TxnSnapshot&, const TxnSnapshot&) = default;
 };
 

@@ -16,7 +16,7 @@ using ::skep::testing::IsOkAndHolds;
 TEST(SnapshotWire, ATransactionListComesBackAsItWas) {
   TxnSnapshot snapshot;
   snapshot.seq = CommitSeq(8);
-  snapshot.ids = {20, {4, 17}, {5, 6, 7, 9, 20}};
+  snapshot.ids = ValidIds{20, {4, 17}, {5, 6, 7, 9, 20}};
   snapshot.own = TxnId(18);
   v1::GetSnapshotResponse wire;
   ToProto(snapshot, &wire);

@@ -144,7 +144,7 @@ absl::StatusOr<std::vector<ForeignDirectory>> FindForeignDirectories(
     const state::TableView& view,
     std::vector<ForeignDirectory> suspects) {
   SKEP_RETURN_IF_ERROR(Confirm(fs, view.table, suspects));
-  const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids.high));
+  const TxnId highest_txn = target.suspended_at.value_or(TxnId(view.txns.ids->high));
   for (const auto& [partition, found] : survey) {
     std::ranges::move(FindByTransaction(fs, view, highest_txn, partition, found.listing),
                       std::back_inserter(suspects));

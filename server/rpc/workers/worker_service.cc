@@ -29,7 +29,7 @@ v1::ClaimCompactionResponse ClaimResponse(const std::optional<state::ClaimedComp
   response.set_claim(claimed->row.claim);
   wire::ToProto(claimed->table, response.mutable_table());
   wire::ToProto(claimed->write_ids, response.mutable_write_ids());
-  wire::ToProto(claimed->txns.ids, response.mutable_txns());
+  wire::ToProto(*claimed->txns.ids, response.mutable_txns());
   response.set_hive3_names(claimed->naming != OutputNaming::kHive4);
   response.set_trino_readers(claimed->naming == OutputNaming::kTrino);
   if (claimed->files) wire::ToProto(*claimed->files, response.mutable_files());

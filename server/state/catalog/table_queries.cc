@@ -130,7 +130,7 @@ absl::StatusOr<TableView> Catalog::View(TableId table) const {
   view.write_ids.table_id = row->id;
   view.write_ids.seq = s.published;
   view.write_ids.ids = *s.write_ids.At(row->id, s.published, row->next_write_id);
-  view.txns = TxnSnapshot{s.published, *s.txns.At(s.published), TxnId()};
+  view.txns = TxnSnapshot{s.published, s.txns.At(s.published), TxnId()};
   view.naming = NamingOf(*row, s.options);
   view.database = s.FindDatabase(row->name.database).value_or(DatabaseRow()).properties;
   if (const auto reads = s.reads.find(table); reads != s.reads.end()) view.reads = reads->second;

@@ -198,7 +198,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   const TableRow& table = *s.registry.Find(row.table);
   ClaimedCompaction view;
   SetInputs(s.ListOf(table, txn, CommitSeq()).first, txn.write_ids.Of(table.id), view);
-  view.txns = {txn.row.snapshot_seq, *s.txns.At(txn.row.snapshot_seq), row.txn};
+  view.txns = {txn.row.snapshot_seq, s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
   view.budget = BudgetOf(s, row);

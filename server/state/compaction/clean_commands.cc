@@ -33,9 +33,9 @@ void FillViews(const State::Impl& s,
   task.write_ids.role = SnapshotRole::kCleaner;
   task.write_ids.ids = *s.write_ids.At(table.id, s.published, table.next_write_id);
   task.txns.seq = row.published_seq;
-  task.txns.ids = *s.txns.At(s.published);
+  task.txns.ids = s.txns.At(s.published);
   task.write_ids.ids.CutAt(row.highest_write_id.value());
-  task.txns.ids.CutAt(row.txn.value());
+  task.txns.CutAt(row.txn);
 }
 
 absl::Status NothingToClean(const CompactionRow& row) {

@@ -85,7 +85,7 @@ ListVersion VersionOf(CommitSeq now,
 
 absl::StatusOr<TxnSnapshot> State::Snapshot(TxnId txn, Now now, Unit& unit) {
   SKEP_ASSIGN_OR_RETURN(const CommitSeq seq, SequenceOf(*impl_, txn, now, unit));
-  return TxnSnapshot{seq, *impl_->txns.At(seq), txn};
+  return TxnSnapshot{seq, impl_->txns.At(seq), txn};
 }
 
 absl::StatusOr<VersionedTxns> State::SnapshotSince(TxnId txn,

@@ -155,7 +155,7 @@ void TransactionMethods::get_valid_write_ids(hive::GetValidWriteIdsResponse& res
                                              const hive::GetValidWriteIdsRequest& given) {
   if (given.__isset.writeId) Unsupported("list write ids as of a write id", "leave writeId unset");
   std::optional<ValidIds> txns;
-  if (!given.validTxnList.empty()) txns = Check(ParseTxnList(given.validTxnList)).ids;
+  if (!given.validTxnList.empty()) txns = *Check(ParseTxnList(given.validTxnList)).ids;
   for (Text text : given.fullTableNames) {
     const WriteIdSnapshot write_ids = WriteIdsOf(Check(ParseTableName(text)), txns);
     if (!write_ids.table_id.is_none()) caller_.CheckReaderIsServed(write_ids.table);

@@ -52,8 +52,8 @@ absl::Status CheckForeignIds(const std::string& path, const acid::AcidDir& dir) 
 }
 
 absl::Status CheckJudged(const std::string& path, TxnId txn, const TxnSnapshot& list) {
-  const bool open = list.ids.IsOpen(txn.value());
-  if (!open && txn.value() <= list.ids.high) return absl::OkStatus();
+  const bool open = list.ids->IsOpen(txn.value());
+  if (!open && txn.value() <= list.ids->high) return absl::OkStatus();
   return BadList(
       "valid_txns",
       fmt::format(
@@ -61,7 +61,8 @@ absl::Status CheckJudged(const std::string& path, TxnId txn, const TxnSnapshot& 
           "unknown. Wait for it to end, or give a list that includes it",
           Printable(path),
           txn.value(),
-          open ? "calls open" : fmt::format("does not cover (its high mark is {})", list.ids.high)),
+          open ? "calls open"
+               : fmt::format("does not cover (its high mark is {})", list.ids->high)),
       {{"path", path}, {"txnId", txn.ToString()}});
 }
 
@@ -159,7 +160,7 @@ absl::StatusOr<AdoptedTxns> AdoptTxns(const TableListings& listings,
         if (txn.is_none()) return absl::OkStatus();
         if (list) {
           SKEP_RETURN_IF_ERROR(CheckJudged(path, txn, *list));
-          if (list->ids.IsAborted(txn.value())) return absl::OkStatus();
+          if (list->ids->IsAborted(txn.value())) return absl::OkStatus();
         } else if (txns.empty()) {
           SKEP_RETURN_IF_ERROR(CheckUnambiguous(path, dir, listing, write_ids));
         }
@@ -167,8 +168,8 @@ absl::StatusOr<AdoptedTxns> AdoptTxns(const TableListings& listings,
         return absl::OkStatus();
       }));
   if (list) {
-    list->ids.CutAt(adopted.bound.value());
-    adopted.aborted = list->ids.aborted.Ids();
+    list->CutAt(adopted.bound);
+    adopted.aborted = list->ids->aborted.Ids();
   }
   return adopted;
 }

@@ -35,7 +35,7 @@ struct Site {
 std::string PlanOfRound(const Site& source, const Site& replica, bool is_dropped = false) {
   SampleTree tree(Transformed(source.directories, [](auto& name) { return name + "/000000_0"; }));
   PartitionPlanner::Options options{.source_ids = {.ids = source.ids},
-                                    .source_txns = {.ids = {.high = 12, .open = {11}}},
+                                    .source_txns = {.ids = ValidIds{.high = 12, .open = {11}}},
                                     .replica_ids = {.ids = replica.ids},
                                     .txn = TxnId(50)};
   options.source.kind = TableKind::kInsertOnly;

@@ -127,7 +127,7 @@ TEST(Lists, AreTheSameWhetherWholeOrAsAChange) {
     EXPECT_TRUE(txns->IsVisible((*reader)->id()));
     const auto later = (*other)->core()->GetTxnSnapshot();
     ASSERT_THAT(later, IsOk());
-    EXPECT_EQ(txns->ids.aborted, later->ids.aborted);
+    EXPECT_EQ(txns->ids->aborted, later->ids->aborted);
   }
   EXPECT_GE(changes, 10) << "lists were asked for by version";
 }

@@ -261,7 +261,7 @@ TEST(Lists, AreVoidAfterARefresh) {
   });
   EXPECT_THAT(world.core->GetTable(kOrders), IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(TxnSnapshot old, world.core->GetTxnSnapshot());
-  EXPECT_EQ(old.ids.high, 6);
+  EXPECT_EQ(old.ids->high, 6);
   EXPECT_EQ(old.own, TxnId(7));
   const CommitSeq before = world.txn->snapshot();
   EXPECT_THAT(world.txn->RefreshSnapshot(), IsOk());

@@ -124,7 +124,9 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
   }
 
   absl::Status Compact(fs::FileSystem& fs, CompactionType type) {
-    const TxnId txn(++txn_->txns.ids.high);
+    ValidIds txns = *txn_->txns.ids;
+    const TxnId txn(++txns.high);
+    txn_->txns.ids = txns;
     const absl::Status status = compact::RunCompaction(fs,
                                                        {.directory = directory(),
                                                         .type = type,
@@ -137,7 +139,8 @@ class FailingCallTest : public OrdersTest, public ::testing::WithParamInterface<
                                                         .bucketed = GetParam().buckets > 0,
                                                         .naming = GetParam().naming})
                                     .status();
-    if (!status.ok()) txn_->txns.ids.aborted.Add(txn.value());
+    if (!status.ok()) txns.aborted.Add(txn.value());
+    txn_->txns.ids = txns;
     return status;
   }
 

@@ -19,7 +19,7 @@ class FakeTransaction final : public client::TransactionCore {
  public:
   explicit FakeTransaction(client::TableInfo table) : table(std::move(table)) {
     write_ids.ids.high = 0;
-    txns.ids.high = 1000;
+    txns.ids = ValidIds{.high = 1000};
   }
 
   // What the server would know; tests set it.

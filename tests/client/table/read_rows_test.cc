@@ -180,7 +180,7 @@ TEST_F(ReadRowsTest, JudgesVisibilityTransactionsByTheTablesAdoptedBound) {
                                   day + "/delta_0000001_0000001_v0000050"),
               IsOk());
   const ReadRowsOptions first{.partition = "order_date=2026-10-01"};
-  txn_->txns.ids.high = 10;
+  txn_->txns.ids = ValidIds{.high = 10};
   EXPECT_THAT(Ids(first), SizeIs(0));
   txn_->table.adopted_txn_bound = TxnId(50);
   EXPECT_THAT(Ids(first), SizeIs(2));

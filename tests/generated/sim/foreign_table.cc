@@ -158,10 +158,7 @@ std::string ForeignTable::WriteIdList(const TableName& name) const {
 }
 
 std::string ForeignTable::TxnList() const {
-  TxnSnapshot list;
-  list.ids.high = bound;
-  list.ids.aborted = IdSet::Of(orphans);
-  return FormatTxnList(list);
+  return FormatTxnList({.ids = ValidIds{.high = bound, .aborted = IdSet::Of(orphans)}});
 }
 
 ForeignTable WriteForeignTable(SimDisk& disk,

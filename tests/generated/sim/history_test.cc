@@ -259,8 +259,7 @@ TEST(History, FindsEachKindOfBadHistory) {
          h.model().Ended(TxnId(1), CommitSeq(2), false);
          TxnSnapshot snapshot;
          snapshot.seq = CommitSeq(3);
-         snapshot.ids.high = 2;
-         snapshot.ids.open = {2};
+         snapshot.ids = ValidIds{.high = 2, .open = {2}};
          h.SawTxns(TxnId(2), snapshot);
        },
        "was given the snapshot 3"},

@@ -203,7 +203,7 @@ TEST_F(WriteIdScenarios, S154AListWithAbortedOnes) {
   const auto parsed = ParseTxnList(TextOf(0));
   ASSERT_THAT(parsed, IsOk());
   for (int64_t id = 1; id <= 11; ++id) {
-    EXPECT_EQ(parsed->ids.IsAborted(id), id == 2 || id == 8) << id;
+    EXPECT_EQ(parsed->ids->IsAborted(id), id == 2 || id == 8) << id;
   }
 }
 

@@ -170,7 +170,7 @@ TEST_F(SweeperTest, UnlistsAbortedTransactionsButKeepsTheirOutcomeAndCompactions
   SweepFor(minutes(0));
   world_.Abort(still_open);
   for (int start = 0; start < 2; ++start) {
-    EXPECT_EQ(ViewOf("t").txns.ids.aborted, IdSet({compactor.value(), still_open.value()}));
+    EXPECT_EQ(ViewOf("t").txns.ids->aborted, IdSet({compactor.value(), still_open.value()}));
     EXPECT_THAT(world_.Commit(aborted), HasReason(ErrorReason::kTxnAborted));
     world_.port.Restart();
   }

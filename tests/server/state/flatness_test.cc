@@ -103,8 +103,8 @@ const std::vector<Operation>& Operations() {
        [](State& s, Now now, Unit& u, TxnId t) {
          const auto snapshot = s.Snapshot(t, now, u);
          ASSERT_THAT(snapshot, IsOk());
-         EXPECT_LE(snapshot->ids.open.size(), 2u);
-         EXPECT_TRUE(snapshot->ids.aborted.empty());
+         EXPECT_LE(snapshot->ids->open.size(), 2u);
+         EXPECT_TRUE(snapshot->ids->aborted.empty());
        }},
       {"what a worker asks",
        [](State& s, Now, Unit&, TxnId) {

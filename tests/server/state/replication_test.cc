@@ -240,7 +240,7 @@ TEST(SeedTxnIds, GoesOnWhereItIsTold) {  // OPN-14
   EXPECT_EQ(server.Open(), TxnId(100));
   EXPECT_THAT(seed(100), HasReason(ErrorReason::kInvalidRequest));
   EXPECT_THAT(seed(101), IsOk()) << "already so";
-  EXPECT_EQ(server.Snapshot(reader)->ids.high, reader.value()) << "R-4";
+  EXPECT_EQ(server.Snapshot(reader)->ids->high, reader.value()) << "R-4";
   server.Restart();
   EXPECT_EQ(server.Open(), TxnId(101));
 }

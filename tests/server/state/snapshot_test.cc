@@ -34,10 +34,10 @@ TEST(Snapshots, AreNeverCutAtTheOwnersId) {  // R-1
   ASSERT_THAT(server.Refresh(t10), IsOk());
   const auto snapshot = server.Snapshot(t10);
   ASSERT_THAT(snapshot, IsOk());
-  EXPECT_EQ(snapshot->ids.high, t20.value()) << "the sequence's high mark, not the owner's id";
+  EXPECT_EQ(snapshot->ids->high, t20.value()) << "the sequence's high mark, not the owner's id";
   EXPECT_TRUE(snapshot->IsVisible(t20));
   EXPECT_TRUE(snapshot->IsVisible(t10)) << "the owner sees itself";
-  EXPECT_THAT(snapshot->ids.open, ElementsAre(t10.value())) << "and is still in the shared list";
+  EXPECT_THAT(snapshot->ids->open, ElementsAre(t10.value())) << "and is still in the shared list";
   const auto list = server.List(t10, T("a"));
   ASSERT_THAT(list, IsOk());
   EXPECT_TRUE(list->IsValid(WriteId(1)));
@@ -95,10 +95,10 @@ TEST(Snapshots, OutsideTransactionsAreThePublishedOnes) {
   ASSERT_THAT(server.state().Open({}, server.now(), unit), IsOk());
   const auto before = server.state().Snapshot(TxnId(), server.now(), unit);
   ASSERT_THAT(before, IsOk());
-  EXPECT_EQ(before->ids.high, 1);
-  EXPECT_THAT(before->ids.open, ElementsAre(1)) << "the commit of this unit is not durable yet";
+  EXPECT_EQ(before->ids->high, 1);
+  EXPECT_THAT(before->ids->open, ElementsAre(1)) << "the commit of this unit is not durable yet";
   server.Finish(unit);
-  EXPECT_THAT(server.Snapshot(TxnId())->ids.open, ElementsAre(2));
+  EXPECT_THAT(server.Snapshot(TxnId())->ids->open, ElementsAre(2));
 }
 
 TEST(RefreshedSnapshots, NeedALockAndAnUntouchedTransaction) {

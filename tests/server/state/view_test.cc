@@ -39,8 +39,10 @@ TEST(View, ShowsTheNewestPublishedUnitAndPinsNothing) {
   EXPECT_EQ(open->table.name, T("orders"));
   EXPECT_EQ(open->write_ids.ids.high, 1);
   EXPECT_THAT(open->write_ids.ids.open, ElementsAre(1));
-  EXPECT_THAT(open->txns.ids.open, ElementsAre(txn.value()));
+  EXPECT_THAT(open->txns.ids->open, ElementsAre(txn.value()));
   EXPECT_EQ(open->write_ids.seq, open->txns.seq);
+  EXPECT_EQ(&*server.state().catalog().View(id)->txns.ids, &*open->txns.ids)
+      << "a visit to a table does not copy the transactions";
 
   Unit unit = server.state().Begin();
   ASSERT_THAT(server.state().Commit({txn, {}}, {}, unit), IsOk());

@@ -401,7 +401,7 @@ class Workload {
   void Ask(TxnId txn, Unit& unit) {
     const auto snapshot = s().Snapshot(txn, now(), unit);
     if (!snapshot.ok()) return;
-    EXPECT_EQ(snapshot->ids, published_.at(snapshot->seq).txns)
+    EXPECT_EQ(*snapshot->ids, published_.at(snapshot->seq).txns)
         << "transactions at " << snapshot->seq;
     for (const std::string& name : names_) {
       // To name a table is to pin it: mostly those that were named before.

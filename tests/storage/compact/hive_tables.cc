@@ -31,8 +31,9 @@ void AddIfFullAcid(HiveTable table, const std::string& txns, std::vector<HiveTab
       table::ListPartitionDirectories(posix, table.directory, ddl.partition_columns.size()).value();
   CompactionRequest& request = table.request;
   request.write_ids = ParseWriteIdList(table.write_ids).value();
-  request.visibility.txns = ParseTxnList(txns).value();
-  request.txn = TxnId(++request.visibility.txns.ids.high);
+  ValidIds txn_ids = *ParseTxnList(txns).value().ids;
+  request.txn = TxnId(++txn_ids.high);
+  request.visibility.txns.ids = std::move(txn_ids);
   request.columns = ddl.columns;
   request.properties = ddl.properties;
   tables->push_back(std::move(table));

@@ -86,11 +86,19 @@ TEST(WriteIdSnapshot, CleanerTakesNothingPastTheHighMark) {
 // SER-1, SER-2, SER-9.
 TEST(TxnList, PrintsLongRunsAndReadsThemBack) {
   TxnSnapshot snapshot;
-  snapshot.ids = {.high = 11, .open = {4, 5, 6, 7, 8, 10}, .aborted = {2, 9}};
+  snapshot.ids = ValidIds{.high = 11, .open = {4, 5, 6, 7, 8, 10}, .aborted = {2, 9}};
   EXPECT_EQ(FormatTxnList(snapshot), "11:4:4-8,10:2,9");
   SKEP_ASSERT_OK_AND_ASSIGN(const TxnSnapshot back, ParseTxnList("11:4:4-8,10:2,9"));
   EXPECT_EQ(back.ids, snapshot.ids);
   EXPECT_EQ(FormatTxnList(AllTxnsVisible()), "9223372036854775807:9223372036854775807::");
+}
+
+TEST(TxnList, ACutLeavesItsCopiesAlone) {
+  SKEP_ASSERT_OK_AND_ASSIGN(const TxnSnapshot whole, ParseTxnList("11:4:4,10:2,9"));
+  TxnSnapshot cut = whole;
+  cut.CutAt(TxnId(8));
+  EXPECT_EQ(FormatTxnList(cut), "8:4:4:2");
+  EXPECT_EQ(FormatTxnList(whole), "11:4:4,10:2,9");
 }
 
 // SER-3.

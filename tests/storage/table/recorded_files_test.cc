@@ -25,7 +25,7 @@ struct RecordCase {
 // Transactions up to 20 are committed.
 FileComparison CompareCase(const RecordCase& c, TxnId compactor = TxnId()) {
   WriteIdSnapshot write_ids{.ids = {.high = 9, .aborted = {7}}, .own = {8}};
-  const acid::Visibility visibility{.txns = {.ids = {.high = 20}}};
+  const acid::Visibility visibility{.txns = {.ids = ValidIds{.high = 20}}};
   acid::Listing listing = WithRecordedFiles({}, c.on_disk, write_ids);
   for (acid::AcidDir& dir : listing.dirs) {
     if (dir.name.kind == acid::DirKind::kBase) dir.compactor = compactor;

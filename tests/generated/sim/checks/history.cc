@@ -318,9 +318,9 @@ void History::Listed(TxnId id, const WriteIdSnapshot& list) {
 void History::SawTxns(TxnId id, const TxnSnapshot& snapshot) {
   ++counts_.lists;
   TxnSnapshot expected = snapshot;
-  expected.ids = model_.TxnsAt(snapshot.seq);
-  expected.ids.aborted =
-      expected.ids.aborted.Without(model_.Unlistable().Without(snapshot.ids.aborted));
+  ValidIds ids = model_.TxnsAt(snapshot.seq);
+  ids.aborted = ids.aborted.Without(model_.Unlistable().Without(snapshot.ids->aborted));
+  expected.ids = std::move(ids);
   if (!(expected.ids == snapshot.ids)) {
     report_(fmt::format("transaction {} was given the snapshot {}: {}, it is {}",
                         id.value(),
