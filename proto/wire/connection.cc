@@ -55,11 +55,16 @@ bool NothingListens(const grpc::Status& status) {
 // As a server with TLS does to a client without.
 bool HungUpAtOnce(const grpc::Status& status) {
   const std::string message = status.error_message();
-  return message.starts_with("failed to connect") &&
+  return FailedBeforeSending(status) &&
          (message.ends_with("Socket closed") || message.ends_with("Connection reset by peer"));
 }
 
 }  // namespace
+
+bool FailedBeforeSending(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         status.error_message().starts_with("failed to connect to all addresses");
+}
 
 grpc::Status CallAndWait(const std::shared_ptr<grpc::Channel>& channel,
                          grpc::ClientContext& context,

@@ -103,6 +103,11 @@ class Connection {
   std::vector<std::thread> threads_;
 };
 
+// The call ended before there was a connection to send it on. gRPC tells only by its text; if that
+// ever changes the answer is "maybe", which costs an extra question for the outcome and nothing
+// else.
+bool FailedBeforeSending(const grpc::Status& status);
+
 // Makes one unary call and waits for it.
 grpc::Status CallAndWait(const std::shared_ptr<grpc::Channel>& channel,
                          grpc::ClientContext& context,

@@ -83,7 +83,7 @@ class GrpcConnection final
 
   void OnDone(const grpc::Status& ended) override {
     const grpc::Status status = route_.Finish(ended);
-    if (!muted()) events_.ended(wire::FromGrpc(status), !FailedBeforeSending(status));
+    if (!muted()) events_.ended(wire::FromGrpc(status), !wire::FailedBeforeSending(status));
     done_.Notify();
   }
 

@@ -31,11 +31,6 @@ absl::StatusOr<std::shared_ptr<wire::Connection>> OpenConnection(const std::stri
   return wire::Connection::Open(endpoints, credentials, arguments, channels);
 }
 
-bool FailedBeforeSending(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-         status.error_message().rfind("failed to connect to all addresses", 0) == 0;
-}
-
 struct GrpcTransport::Pending {
   Pending(wire::Connection& connection, int channel) : route(connection, context, channel) {}
 
@@ -108,7 +103,7 @@ void GrpcTransport::Finish(Pending* call, const grpc::Status& status) {
   }
   reply.status = wire::FromGrpc(outcome);
   reply.retry_after = wire::RetryDelay(outcome);
-  reply.maybe_sent = !FailedBeforeSending(outcome);
+  reply.maybe_sent = !wire::FailedBeforeSending(outcome);
   call->done(std::move(reply));
   call->done = nullptr;
   absl::MutexLock lock(&mutex_);

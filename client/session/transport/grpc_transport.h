@@ -15,11 +15,6 @@
 
 namespace skep::client {
 
-// The call ended before there was a connection to send it on. gRPC tells only by its text; if that
-// ever changes the answer is "maybe", which costs an extra question for the outcome and nothing
-// else.
-bool FailedBeforeSending(const grpc::Status& status);
-
 // A connection with a client's settings. Each of its channels has a socket of its own, so that a
 // heartbeat does not wait behind a large answer.
 absl::StatusOr<std::shared_ptr<wire::Connection>> OpenConnection(const std::string& endpoints,
