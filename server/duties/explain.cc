@@ -68,7 +68,7 @@ std::string PinText(const state::Pin& pin) {
   // Of one that ended before the last start nothing but its id and its lease is kept.
   if (pin.open_time != Timestamp()) text += ", open since " + FormatRfc3339(pin.open_time);
   if (pin.ended) {
-    text += " (aborted, but its client may not know that for up to txn.timeout)";
+    text += " (aborted, but its client may not know that until its lease ends)";
   } else if (pin.every_table) {
     text += " (it delays the cleaning of every table)";
   }

@@ -216,6 +216,10 @@ TEST(ExplainCleaner, NamesWhoPinsWhat) {
     pin->set_user("ann");
     pin->set_host("host1");
     *pin->mutable_open_time() = world.Ago(hours(3));
+    pin = entry->add_pins();
+    pin->set_txn_id(701);
+    pin->set_snapshot_seq(13);
+    pin->set_ended(true);
     return Ok();
   });
   EXPECT_EQ(world.Run({"explain", "cleaner", "d.t"}), kDone);
@@ -225,6 +229,8 @@ TEST(ExplainCleaner, NamesWhoPinsWhat) {
             "  waits: evil\\x1b[2J\n"
             "  pinned by transaction 700 of ann@host1, opened 3h ago, snapshot 12, pins every "
             "table\n"
+            "  pinned by transaction 701, snapshot 13, aborted, but its client may not know that "
+            "until its lease ends\n"
             "  by force: skepctl abort transactions 700 (what it wrote is lost)\n");
   EXPECT_EQ(world.Run({"explain", "cleaner"}), kDone);
   EXPECT_EQ(world.out, "nothing is waiting for the cleaner\n");
