@@ -135,7 +135,7 @@ def main() -> None:
     parser.add_argument("--earlier", type=Path, metavar="BUILD", help="an earlier release to compare with")
     parser.add_argument("--hive", metavar="PROGRAM",
                         help='runs Hive\'s compactor as PROGRAM TABLE DDL WRITE_IDS major OUT; prints {"seconds": N}')
-    parser.add_argument("--hive-run", metavar="PROGRAM", help="has Hive write the tables, as PROGRAM SCRIPT WAREHOUSE")
+    parser.add_argument("--hive-run", metavar="PROGRAM", help="has Hive write the large tables, as PROGRAM SCRIPT WAREHOUSE")
     options = parser.parse_args()
     duckdb.sql("SET enable_progress_bar = false")
     tables = [Table("clean", "without deletes", options.rows, 20),
@@ -147,7 +147,7 @@ def main() -> None:
         for table in tables:
             if options.only not in (None, table.name):
                 continue
-            if options.hive_run:
+            if options.hive_run and table.name != "small":
                 source = make_table_in_hive(options.hive_run, options.build / f"benchmarks/hive-{table.rows}", home, table)
             else:
                 source = make_table(skepctl, home, table)
