@@ -234,3 +234,13 @@ class Cache(PackageTest):
                 self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1, 3])
                 self.assertEqual(session.cache_stats().hits, hits)
                 txn.abort()
+
+    def test_a_change_by_row_id_keeps_the_tails_of_files(self):
+        table = self.table({"k": "bigint"}, {"k": [1, 2, 3]})
+        with self.session.transaction(read_only=True) as txn:
+            row = txn.read(table, where=[("k", "=", 2)], row_ids=True).to_arrow()
+        with skep.connect(self.env["SKEP_ENDPOINT"]) as session:
+            with session.transaction() as txn:
+                txn.update_rows(table, row.set_column(0, "k", pa.array([20])))
+            self.assertGreater(session.cache_stats().bytes, 0)
+        self.assertEqual(self.values(table), [1, 3, 20])
