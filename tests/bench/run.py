@@ -83,9 +83,8 @@ def main() -> None:
     known = commands(options)
     if unknown := set(options.names) - set(known):
         parser.error(f"unknown benchmark {min(unknown)}; choose from {', '.join(known)}")
-    # The benchmarks import tests.support and skep.
-    paths = str(HERE.parents[1]), str(options.build.resolve() / "client/python"), os.environ.get("PYTHONPATH")
-    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, paths))
+    # The benchmarks import tests.support.
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (str(HERE.parents[1]), os.environ.get("PYTHONPATH"))))
     results = options.build / "benchmarks"
     results.mkdir(exist_ok=True)
     failed = []

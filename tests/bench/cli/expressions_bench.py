@@ -2,7 +2,7 @@
 """Times conditions on a partition key against DuckDB on Parquet, and functions against DuckDB's on a table in its memory.
 
 Usage: expressions_bench.py BUILD_DIR [PATTERN]. The regular expression chooses among the expressions. A function that DuckDB lacks
-is only timed. Needs the package skep and those of tests/bench/cli/requirements.txt.
+is only timed. Needs the packages of tests/bench/cli/requirements.txt.
 """
 
 import re
@@ -11,10 +11,13 @@ import sys
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import duckdb
-import skep
 from bench_support import daemon, fetch, report, seconds
+
+if TYPE_CHECKING:
+    import skep
 
 ROWS = 500_000
 FEW_ROWS = 50_000  # for the functions without a peer
@@ -80,7 +83,7 @@ def query_of(expression: str, aggregate: str, table: str) -> str:
     return f"SELECT {', '.join(f'{aggregate}({name})' for name in names)} FROM (SELECT {items} FROM {table}) q"
 
 
-def time_conditions(session: skep.Session, home: Path, chosen: Callable[[str], object]) -> None:
+def time_conditions(session: "skep.Session", home: Path, chosen: Callable[[str], object]) -> None:
     if not any(map(chosen, CONDITIONS)):
         return
     rows = duckdb.sql("SELECT range id, hash(id) % 1000 / 7 v, CAST(DATE '2023-01-01' + CAST(id % 360 AS INT) AS VARCHAR) ds FROM range(720000)")
@@ -97,7 +100,7 @@ def time_conditions(session: skep.Session, home: Path, chosen: Callable[[str], o
         report(f"360 partitions, {ours}", times(baseline), times(work))
 
 
-def time_functions(session: skep.Session, chosen: Callable[[str], object]) -> None:
+def time_functions(session: "skep.Session", chosen: Callable[[str], object]) -> None:
     duckdb.sql(f"CREATE TABLE t AS SELECT {COLUMNS} FROM range({ROWS}) r(id)")
     for table, rows in (("t", ROWS), ("few", FEW_ROWS)):
         session.sql(f"CREATE TABLE {table} (i INT, n INT, b BIGINT, x DOUBLE, m DECIMAL(12,3), ts TIMESTAMP, d DATE, tt STRING, dt STRING, "
@@ -116,6 +119,9 @@ def time_functions(session: skep.Session, chosen: Callable[[str], object]) -> No
 def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
+    sys.path.insert(0, str(Path(sys.argv[1], "client/python")))
+    import skep
+
     chosen = re.compile(sys.argv[2] if len(sys.argv) > 2 else "").search
     duckdb.sql("SET enable_progress_bar = false")
     with daemon(Path(sys.argv[1])) as (skepctl, home), skep.connect(skepctl[-1]) as session:
