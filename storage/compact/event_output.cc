@@ -6,14 +6,13 @@
 #include <arrow/api.h>
 
 #include "storage/base/status_macros.h"
-#include "storage/format/arrow_status.h"
 
 namespace skep::compact {
 
 namespace {
 
 constexpr int64_t kLongRun = 512;           // is written without waiting for more
-constexpr int64_t kJoinedRows = 16 << 10;  // divided by the number of sources, to bound the copy
+constexpr int64_t kJoinedRows = 2 << 10;
 constexpr int kMaxFinishedBatches = 2;
 
 }  // namespace
@@ -44,10 +43,10 @@ void EventOutput::TakeEvents(const EventRun& run, const std::vector<table::RowRu
 }
 
 void EventOutput::NoteRows(const format::BatchPtr& batch, const std::vector<table::RowRun>& kept) {
-  auto source = std::ranges::find(sources_, batch, &Source::batch);
-  if (source == sources_.end()) source = sources_.insert(source, {batch, kept.front().first});
-  source->end = kept.back().first + kept.back().length;
-  for (const table::RowRun& rows : kept) turns_.push_back({source - sources_.begin(), rows});
+  const size_t source = std::ranges::find(batches_, batch) - batches_.begin();
+  if (source == batches_.size()) batches_.push_back(batch);
+  runs_.insert(runs_.end(), kept.begin(), kept.end());
+  sources_.resize(runs_.size(), source);
 }
 
 absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowRun>& kept) {
@@ -56,9 +55,8 @@ absl::Status EventOutput::Add(const EventRun& run, const std::vector<table::RowR
     TakeEvents(run, kept);
     if (kind_ != EventKind::kDeletes) NoteRows(run.rows, kept);
   }
-  if (!sources_.empty() && run.end == run.rows->num_rows()) ++finished_batches_;
-  const bool is_full = buffer_.length * std::max<int64_t>(1, std::ssize(sources_)) >= kJoinedRows ||
-                       finished_batches_ >= kMaxFinishedBatches;
+  if (!batches_.empty() && run.end == run.rows->num_rows()) ++finished_batches_;
+  const bool is_full = buffer_.length >= kJoinedRows || finished_batches_ >= kMaxFinishedBatches;
   return is_full || table::CountRows(kept) >= kLongRun ? Flush() : absl::OkStatus();
 }
 
@@ -72,34 +70,17 @@ absl::Status EventOutput::AddStored(const EventRun& run, const std::vector<table
   return writer_->AppendStored(std::exchange(buffer_, {}), *run.stored, std::move(rows));
 }
 
-// Sources may take turns after every row, and a slice of a batch costs many allocations.
-absl::StatusOr<format::BatchPtr> EventOutput::JoinRows() const {
-  std::vector<format::BatchPtr> parts;
-  std::vector<int64_t> shifts;  // from a row of each source to that of the joined parts
-  int64_t length = 0;
-  for (const auto& [batch, begin, end] : sources_) {
-    parts.push_back(batch->Slice(begin, end - begin));
-    shifts.push_back(std::exchange(length, length + end - begin) - begin);
-  }
-  std::vector<table::RowRun> order;
-  for (const auto& [source, rows] : turns_)
-    table::AppendRun(rows.first + shifts[source], rows.length, &order);
-  if (parts.size() == 1) return table::TakeRuns(parts.front(), order);
-  SKEP_ASSIGN_OR_RETURN(const format::BatchPtr joined,
-                        format::FromArrow(arrow::ConcatenateRecordBatches(parts)));
-  return table::TakeRuns(joined, order);
-}
-
 absl::Status EventOutput::Flush() {
   finished_batches_ = 0;
   if (buffer_.length == 0) return absl::OkStatus();
   if (kind_ != EventKind::kDeletes) {
-    SKEP_ASSIGN_OR_RETURN(buffer_.rows, JoinRows());
+    SKEP_ASSIGN_OR_RETURN(buffer_.rows, table::InterleaveRuns(batches_, runs_, sources_));
   }
   SKEP_RETURN_IF_ERROR(writer_->Append(buffer_));
   buffer_ = orc::Batch();
+  batches_.clear();
+  runs_.clear();
   sources_.clear();
-  turns_.clear();
   return absl::OkStatus();
 }
 

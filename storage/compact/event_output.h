@@ -34,28 +34,18 @@ class EventOutput {
   absl::StatusOr<orc::FileSummary> Close();
 
  private:
-  struct Source {
-    format::BatchPtr batch;
-    int64_t begin;  // the rows between which the kept ones lie
-    int64_t end = 0;
-  };
-  struct Turn {
-    int64_t source;
-    table::RowRun rows;
-  };
-
   void NoteRows(const format::BatchPtr& batch, const std::vector<table::RowRun>& kept);
   void TakeEvents(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status AddStored(const EventRun& run, const std::vector<table::RowRun>& kept);
   absl::Status Flush();
-  absl::StatusOr<format::BatchPtr> JoinRows() const;
 
   const std::unique_ptr<orc::EventWriter> writer_;
   const EventKind kind_;
   std::optional<orc::AcidKey> next_key_;
   orc::Batch buffer_;            // events not written yet
-  std::vector<Source> sources_;  // their rows
-  std::vector<Turn> turns_;      // in which order those come
+  std::vector<format::BatchPtr> batches_;  // which hold their rows
+  std::vector<table::RowRun> runs_;        // those rows, in order
+  std::vector<size_t> sources_;            // the batch of each run
   int finished_batches_ = 0;     // among those batches: the ones that no reader holds any more
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <arrow/api.h>
+#include <arrow/util/bit_util.h>
 #include <arrow/util/bitmap_ops.h>
 
 #include "storage/model/errors.h"
@@ -22,51 +23,71 @@ std::vector<Run> RunsOfIndices(const std::vector<Index>& indices) {
   return runs;
 }
 
-// Copies runs of an array's values into a new array. Slicing and concatenating does the same with
-// several allocations per run, so it is left to the rarer types.
+// Copies runs of the values of arrays into a new array. Slicing and concatenating does the same
+// with several allocations per run, so it is left to the rarer types.
 class RunGatherer {
  public:
-  RunGatherer(const std::vector<Run>& runs, int64_t length) : runs_(runs), length_(length) {
-    if (length < 4 * std::ssize(runs)) scattered_ = SelectionOf(runs);
+  using Arrays = arrow::ArrayDataVector;
+
+  // `sources` has the array of each run, or is empty if there is one array.
+  RunGatherer(std::span<const Run> runs, std::span<const size_t> sources, int64_t length)
+      : runs_(runs), sources_(sources), length_(length) {
+    if (sources.empty() && length < 4 * std::ssize(runs)) scattered_ = SelectionOf(runs);
   }
 
-  arrow::Result<std::shared_ptr<arrow::ArrayData>> Gather(const arrow::ArrayData& data) const {
-    const arrow::Type::type id = data.type->storage_id();
-    auto out = arrow::ArrayData::Make(data.type, length_, {nullptr}, 0);
+  arrow::Result<std::shared_ptr<arrow::ArrayData>> Gather(const Arrays& arrays) const {
+    const std::shared_ptr<arrow::DataType>& type = arrays.front()->type;
+    const arrow::Type::type id = type->storage_id();
+    auto out = arrow::ArrayData::Make(type, length_, {nullptr}, 0);
     if (id == arrow::Type::STRUCT) {
-      for (const auto& child : data.child_data) {
-        ARROW_ASSIGN_OR_RAISE(out->child_data.emplace_back(),
-                              Gather(*child->Slice(data.offset, data.length)));
+      for (size_t field = 0; field < arrays.front()->child_data.size(); ++field) {
+        Arrays children;
+        for (const auto& data : arrays)
+          children.push_back(data->child_data[field]->Slice(data->offset, data->length));
+        ARROW_ASSIGN_OR_RAISE(out->child_data.emplace_back(), Gather(children));
       }
     } else if (id == arrow::Type::STRING || id == arrow::Type::BINARY) {
-      ARROW_RETURN_NOT_OK(GatherStrings(data, out.get()));
+      ARROW_RETURN_NOT_OK(GatherStrings(arrays, out.get()));
     } else if (id == arrow::Type::BOOL) {
-      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherBits(*data.buffers[1], data.offset));
-    } else if (id != arrow::Type::DICTIONARY && data.type->byte_width() > 0) {
-      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherFixedWidth(data));
+      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherBits(arrays, 1));
+    } else if (id != arrow::Type::DICTIONARY && type->byte_width() > 0) {
+      ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), GatherFixedWidth(arrays));
     } else {
       arrow::ArrayVector slices;
-      for (const Run& run : runs_)
+      ForEachRun(arrays, [&](const arrow::ArrayData& data, const Run& run) {
         slices.push_back(arrow::MakeArray(data.Slice(run.first, run.length)));
+      });
       ARROW_ASSIGN_OR_RAISE(const auto joined, arrow::Concatenate(slices));
       return joined->data();
     }
-    if (data.GetNullCount() == 0) return out;
-    ARROW_ASSIGN_OR_RAISE(out->buffers[0], GatherBits(*data.buffers[0], data.offset));
+    if (std::ranges::all_of(arrays, [](const auto& data) { return data->GetNullCount() == 0; }))
+      return out;
+    ARROW_ASSIGN_OR_RAISE(out->buffers[0], GatherBits(arrays, 0));
     out->null_count = length_ - arrow::internal::CountSetBits(out->buffers[0]->data(), 0, length_);
     return out;
   }
 
  private:
-  arrow::Result<std::shared_ptr<arrow::Buffer>> GatherBits(const arrow::Buffer& bits,
-                                                           int64_t offset) const {
+  template <class Visit>
+  void ForEachRun(const Arrays& arrays, Visit visit) const {
+    for (size_t i = 0; i < runs_.size(); ++i)
+      visit(*arrays[sources_.empty() ? 0 : sources_[i]], runs_[i]);
+  }
+
+  // An array without nulls may lack its first buffer.
+  arrow::Result<std::shared_ptr<arrow::Buffer>> GatherBits(const Arrays& arrays,
+                                                           size_t index) const {
     ARROW_ASSIGN_OR_RAISE(auto buffer, arrow::AllocateEmptyBitmap(length_));
+    uint8_t* const to = buffer->mutable_data();
     int64_t at = 0;
-    for (const Run& run : runs_) {
-      arrow::internal::CopyBitmap(
-          bits.data(), offset + run.first, run.length, buffer->mutable_data(), at);
+    ForEachRun(arrays, [&](const arrow::ArrayData& data, const Run& run) {
+      if (const auto& bits = data.buffers[index]) {
+        arrow::internal::CopyBitmap(bits->data(), data.offset + run.first, run.length, to, at);
+      } else {
+        arrow::bit_util::SetBitsTo(to, at, run.length, true);
+      }
       at += run.length;
-    }
+    });
     return buffer;
   }
 
@@ -75,50 +96,71 @@ class RunGatherer {
     for (const size_t row : scattered_) to = std::copy_n(from + row * Width, Width, to);
   }
 
-  arrow::Result<std::unique_ptr<arrow::Buffer>> GatherFixedWidth(
-      const arrow::ArrayData& data) const {
-    const int64_t width = data.type->byte_width();
+  arrow::Result<std::unique_ptr<arrow::Buffer>> GatherFixedWidth(const Arrays& arrays) const {
+    const int64_t width = arrays.front()->type->byte_width();
+    const auto values_of = [width](const arrow::ArrayData& data) {
+      return data.buffers[1]->data() + data.offset * width;
+    };
     ARROW_ASSIGN_OR_RAISE(auto buffer, arrow::AllocateBuffer(length_ * width));
     uint8_t* to = buffer->mutable_data();
     if (!scattered_.empty() && (width == 2 || width == 4 || width == 8)) {
       const auto copy = width == 2   ? &RunGatherer::CopyEach<2>
                         : width == 4 ? &RunGatherer::CopyEach<4>
                                      : &RunGatherer::CopyEach<8>;
-      (this->*copy)(data.buffers[1]->data() + data.offset * width, to);
+      (this->*copy)(values_of(*arrays.front()), to);
       return buffer;
     }
-    for (const Run& run : runs_) {
-      to = std::copy_n(
-          data.buffers[1]->data() + (data.offset + run.first) * width, run.length * width, to);
-    }
+    ForEachRun(arrays, [&](const arrow::ArrayData& data, const Run& run) {
+      to = std::copy_n(values_of(data) + run.first * width, run.length * width, to);
+    });
     return buffer;
   }
 
-  arrow::Status GatherStrings(const arrow::ArrayData& data, arrow::ArrayData* out) const {
-    const int32_t* from = data.GetValues<int32_t>(1);
+  arrow::Status GatherStrings(const Arrays& arrays, arrow::ArrayData* out) const {
     int64_t bytes = 0;
-    for (const Run& run : runs_) bytes += from[run.first + run.length] - from[run.first];
+    ForEachRun(arrays, [&](const arrow::ArrayData& data, const Run& run) {
+      const int32_t* offsets = data.GetValues<int32_t>(1) + run.first;
+      bytes += offsets[run.length] - offsets[0];
+    });
     if (bytes > INT32_MAX) return arrow::Status::CapacityError("more than 2 GiB of strings");
     ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), arrow::AllocateBuffer((length_ + 1) * 4));
     ARROW_ASSIGN_OR_RAISE(out->buffers.emplace_back(), arrow::AllocateBuffer(bytes));
     int32_t* to = out->GetMutableValues<int32_t>(1);
     *to = 0;
-    for (const Run& run : runs_) {
-      const int32_t* offsets = from + run.first;
+    ForEachRun(arrays, [&](const arrow::ArrayData& data, const Run& run) {
+      const int32_t* offsets = data.GetValues<int32_t>(1) + run.first;
       if (const int32_t size = offsets[run.length] - offsets[0]; size > 0) {
         std::copy_n(
             data.buffers[2]->data() + offsets[0], size, out->buffers[2]->mutable_data() + *to);
       }
       const int32_t shift = *to - offsets[0];
       for (int64_t i = 1; i <= run.length; ++i) *++to = offsets[i] + shift;
-    }
+    });
     return arrow::Status::OK();
   }
 
-  const std::vector<Run>& runs_;
+  const std::span<const Run> runs_;
+  const std::span<const size_t> sources_;
   const int64_t length_;
   format::RowSelection scattered_;  // the rows, if the runs are too short to pay for a call each
 };
+
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> GatherRows(
+    std::span<const std::shared_ptr<arrow::RecordBatch>> batches,
+    std::span<const Run> runs,
+    std::span<const size_t> sources) {
+  const int64_t length = CountRows(runs);
+  const RunGatherer gatherer(runs, sources, length);
+  arrow::ArrayDataVector columns;
+  for (int column = 0; column < batches.front()->num_columns(); ++column) {
+    arrow::ArrayDataVector arrays;
+    for (const auto& batch : batches) arrays.push_back(batch->column_data(column));
+    auto joined = gatherer.Gather(arrays);
+    if (!joined.ok()) return MakeError(ErrorReason::kInternal, joined.status().ToString());
+    columns.push_back(*std::move(joined));
+  }
+  return arrow::RecordBatch::Make(batches.front()->schema(), length, std::move(columns));
+}
 
 }  // namespace
 
@@ -191,15 +233,19 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(
     if (runs[0].length == batch->num_rows()) return batch;
     return batch->Slice(runs[0].first, runs[0].length);
   }
-  const int64_t length = CountRows(runs);
-  const RunGatherer gatherer(runs, length);
-  arrow::ArrayDataVector columns;
-  for (const std::shared_ptr<arrow::ArrayData>& column : batch->column_data()) {
-    auto joined = gatherer.Gather(*column);
-    if (!joined.ok()) return MakeError(ErrorReason::kInternal, joined.status().ToString());
-    columns.push_back(*std::move(joined));
+  return GatherRows({&batch, 1}, runs, {});
+}
+
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> InterleaveRuns(
+    std::span<const std::shared_ptr<arrow::RecordBatch>> batches,
+    const std::vector<RowRun>& runs,
+    std::span<const size_t> sources) {
+  if (batches.size() == 1) return TakeRuns(batches.front(), runs);
+  for (const auto& batch : batches) {
+    if (!batch->schema()->Equals(*batches.front()->schema()))
+      return MakeError(ErrorReason::kInternal, "batches with different columns cannot be joined");
   }
-  return arrow::RecordBatch::Make(batch->schema(), length, std::move(columns));
+  return GatherRows(batches, runs, sources);
 }
 
 }  // namespace skep::table

@@ -66,5 +66,10 @@ absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRows(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<int64_t>& indices);
 absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> TakeRuns(
     const std::shared_ptr<arrow::RecordBatch>& batch, const std::vector<RowRun>& runs);
+// As TakeRuns, but run i is of `batches[sources[i]]`. There is at least one run.
+absl::StatusOr<std::shared_ptr<arrow::RecordBatch>> InterleaveRuns(
+    std::span<const std::shared_ptr<arrow::RecordBatch>> batches,
+    const std::vector<RowRun>& runs,
+    std::span<const size_t> sources);
 
 }  // namespace skep::table
