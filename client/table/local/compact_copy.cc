@@ -66,13 +66,12 @@ class CompactedCopy {
  private:
   absl::Status ExamineTable() {
     if (!local_.write_ids.ids.open.empty()) {
-      const int64_t open = local_.write_ids.ids.MinOpen();
-      return RefuseCopy(ErrorReason::kInvalidRequest,
-                        local_.directory,
-                        fmt::format("has the open write id {}, whose rows the copy would lose; "
-                                    "wait until it ends, or give a list that stops at {}",
-                                    open,
-                                    open - 1));
+      return RefuseCopy(
+          ErrorReason::kInvalidRequest,
+          local_.directory,
+          fmt::format("has the open write id {}, whose rows the copy would lose; "
+                      "wait until it ends, or list it as aborted if it will never commit",
+                      local_.write_ids.ids.MinOpen()));
     }
     SKEP_RETURN_IF_ERROR(local_.CheckPartitions(fs_));
     if (!local_.is_served) {
