@@ -78,10 +78,12 @@ class Outward {
         place_.index = i;
         return MakeError(
             ErrorReason::kValueOutOfRange,
-            Text(time) + (unit_ == TimestampUnit::kMicro
-                              ? " has nanoseconds that microseconds cannot hold; ask for "
-                                "nanoseconds (in Python, timestamps=\"ns\")"
-                              : " is outside of what 64 bits of nanoseconds can hold"));
+            Text(time) +
+                (unit_ == TimestampUnit::kMicro
+                     ? " has nanoseconds that microseconds cannot hold; ask for "
+                       "nanoseconds (in Python, timestamps=\"ns\"), or cast it to a string in SQL"
+                     : " is outside of what 64 bits of nanoseconds can hold; cast it to a string "
+                       "in SQL"));
       }
       to[i] = value;
     }

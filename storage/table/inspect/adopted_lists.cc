@@ -126,13 +126,13 @@ absl::StatusOr<AdoptedWriteIds> AdoptWriteIds(const TableListings& listings,
         if (high && highest > *high) {
           return BadList(
               "valid_write_ids",
-              fmt::format(
-                  "{} holds write ids above the high mark {} of the list of write ids: the "
-                  "list is older than the directory. Give the current one. Hive cuts its list "
-                  "short after an aborted write; if so, commit one more write to the table "
-                  "in Hive, such as an INSERT of no rows",
-                  Printable(path),
-                  *high),
+              fmt::format("{} holds write ids above the high mark {} of the list of write ids: the "
+                          "list is older than the directory. Give the current one. If Hive still "
+                          "writes the table, it may have cut its list short after an aborted "
+                          "write; then commit one more write to the table in Hive, "
+                          "such as an INSERT of no rows",
+                          Printable(path),
+                          *high),
               {{"path", path}, {"highWatermark", std::to_string(*high)}});
         }
         adopted.ids.high = std::max(adopted.ids.high, highest);

@@ -158,6 +158,8 @@ class ParquetTest(PackageTest):
         self.assertTrue(pd.read_parquet(path).equals(frame))
         refused = self.export("read", name)
         self.assertIn(b"has nanoseconds", refused.stderr)
+        self.assertIn(b"cast it to a string", refused.stderr)
+        self.assertIn(":00.000000001", self.exported("sql", f"SELECT CAST(t AS STRING) AS t FROM {name}")["t"][0].as_py())
         self.assertRaises(pa.ArrowInvalid, pq.read_table, io.BytesIO(refused.stdout))
 
     def test_skepctl_writes_a_result(self):
