@@ -64,14 +64,15 @@ absl::Status FindStranger(fs::FileSystem& fs,
 
 std::string PinText(const state::Pin& pin) {
   std::string text = fmt::format("transaction {}", pin.txn.value());
-  if (!pin.user.empty()) text += " of " + OwnerText(pin.user, pin.host);
   // Of one that ended before the last start nothing but its id and its lease is kept.
-  if (pin.open_time != Timestamp()) text += ", open since " + FormatRfc3339(pin.open_time);
+  if (!pin.user.empty()) text += " of " + OwnerText(pin.user, pin.host);
   if (pin.ended) {
-    text += " (aborted, but its client may not know that until its lease ends)";
-  } else if (pin.every_table) {
-    text += " (it delays the cleaning of every table)";
+    text +=
+        " (aborted; cleaning resumes by itself when its lease ends, after txn.timeout by default)";
+    return Printable(text);
   }
+  text += ", open since " + FormatRfc3339(pin.open_time);
+  if (pin.every_table) text += " (it delays the cleaning of every table)";
   return Printable(text);
 }
 

@@ -39,7 +39,7 @@ std::string CleanerText(const v1::ExplainCleanerResponse& reply, const TimeCells
           known ? fmt::format(" of {}, opened {}", OwnerOf(pin), times.Show(pin.open_time())) : "",
           pin.snapshot_seq(),
           pin.every_table() ? ", pins every table" : "",
-          pin.ended() ? ", aborted, but its client may not know that until its lease ends" : "");
+          pin.ended() ? ", aborted" : "");
     }
     text += ByForce(open);
     std::string next = times.ShowDue(compaction.next_clean_time());

@@ -229,8 +229,7 @@ TEST(ExplainCleaner, NamesWhoPinsWhat) {
             "  waits: evil\\x1b[2J\n"
             "  pinned by transaction 700 of ann@host1, opened 3h ago, snapshot 12, pins every "
             "table\n"
-            "  pinned by transaction 701, snapshot 13, aborted, but its client may not know that "
-            "until its lease ends\n"
+            "  pinned by transaction 701, snapshot 13, aborted\n"
             "  by force: skepctl abort transactions 700 (what it wrote is lost)\n");
   EXPECT_EQ(world.Run({"explain", "cleaner"}), kDone);
   EXPECT_EQ(world.out, "nothing is waiting for the cleaner\n");

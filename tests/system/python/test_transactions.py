@@ -45,6 +45,18 @@ class Transactions(PackageTest):
             wait_for(lambda: f"transaction {txn.id} " in self.ctl("explain", "cleaner", table), "the cleaner")
             self.assertEqual(txn.read(table).to_arrow()["k"].to_pylist(), [1])
 
+    def test_the_cleaner_tells_that_it_waits_for_the_lease_of_an_aborted_reader(self):
+        table = self.table({"k": "int"}, {"k": [1]})
+        with self.assertRaises(skep.ConflictError), self.session.transaction(read_only=True) as txn:
+            txn.read(table).to_arrow()
+            self.ctl("sql", f"INSERT INTO {table} VALUES (2)")
+            self.session.compact(table)
+            self.assertIn("open since", self.ctl("explain", "cleaner", table))
+            self.ctl("abort", "transactions", str(txn.id), "--yes")
+            explained = self.ctl("explain", "cleaner", table)
+        self.assertIn("(aborted; cleaning resumes by itself", explained)
+        self.assertNotIn("open since", explained)
+
     def test_a_rebalance_does_not_wait_for_a_stream_into_another_table(self):
         other, table = self.table({"k": "int"}), self.table({"k": "int"})
         self.session.write(table, pa.table({"k": [1]}), mode="append")
