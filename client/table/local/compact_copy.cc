@@ -66,12 +66,15 @@ class CompactedCopy {
  private:
   absl::Status ExamineTable() {
     if (!local_.write_ids.ids.open.empty()) {
+      const IdSet open = IdSet::Of(local_.write_ids.ids.open);
       return RefuseCopy(
           ErrorReason::kInvalidRequest,
           local_.directory,
-          fmt::format("has the open write id {}, whose rows the copy would lose; "
-                      "wait until it ends, or list it as aborted if it will never commit",
-                      local_.write_ids.ids.MinOpen()));
+          fmt::format(
+              "has the open write {} {}, whose rows the copy would lose; wait until none is open, "
+              "or move those that will never commit from the list's OPEN field to ABORTED",
+              open.Count() == 1 ? "id" : "ids",
+              FormatRanges(open)));
     }
     SKEP_RETURN_IF_ERROR(local_.CheckPartitions(fs_));
     if (!local_.is_served) {

@@ -136,7 +136,8 @@ TEST_F(LocalTables, CheckNamesABucketFileWithoutBytes) {
 TEST_F(LocalTables, CompactDirFollowsTheWriteIdList) {
   Load("4.1.0/j-streaming/4-closed");  // one delta, write ids 1 to 5
   ExpectRefusal("open write id 3", {"--write-ids", "d.t:5:3:3:"});
-  ExpectRefusal("list it as aborted", {"--write-ids", "d.t:5:1:1:"});
+  ExpectRefusal("ids 1-2", {"--write-ids", "d.t:5:1:1,2:"});
+  ExpectRefusal("OPEN field to ABORTED", {"--write-ids", "d.t:5:1:1:"});
   ExpectRefusal("partly covered", {"--write-ids", "d.t:3:::"});
   ASSERT_EQ(CompactDir({"--write-ids", "d.t:5:::1"}), kDone) << world.err;
   EXPECT_EQ(Rows(output), Rows(table, {"--write-ids", "d.t:5:::1"}));
