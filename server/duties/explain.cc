@@ -67,8 +67,7 @@ std::string PinText(const state::Pin& pin) {
   // Of one that ended before the last start nothing but its id and its lease is kept.
   if (!pin.user.empty()) text += " of " + OwnerText(pin.user, pin.host);
   if (pin.ended) {
-    text +=
-        " (aborted; cleaning resumes by itself when its lease ends, after txn.timeout by default)";
+    text += " (aborted; cleaning resumes by itself once its timeout has passed)";
     return Printable(text);
   }
   text += ", open since " + FormatRfc3339(pin.open_time);

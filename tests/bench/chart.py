@@ -27,7 +27,7 @@ TICKS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100]
 
 def draw_chart(output: str, path: Path) -> None:
     """Draws those of the lines that `output` has."""
-    ratios = {name.replace(" / ", " ÷ "): float(found[1])
+    ratios = {name.removeprefix("4 ").replace(" / ", " ÷ "): float(found[1])
               for name in LINES if (found := re.search(rf"^{re.escape(name)} +([\d.]+)", output, re.MULTILINE))}
     pyplot.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "skep"})
     figure, axes = pyplot.subplots(figsize=(8, 4.6), layout="constrained")
