@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(skep VERSION 0.7.0 LANGUAGES CXX DESCRIPTION "Transaction server, metastore and compactor for Hive ACID tables")
+project(skep VERSION 0.8.0 LANGUAGES CXX DESCRIPTION "Transaction server, metastore and compactor for Hive ACID tables")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/deploy/cmake")
 

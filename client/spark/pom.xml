@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>skep</groupId>
   <artifactId>skep-spark</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

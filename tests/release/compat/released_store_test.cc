@@ -169,7 +169,8 @@ TEST_P(ReleasedStore, LeavesABackupThatHoldsEverything) {
   ASSERT_NO_FATAL_FAILURE(StartAndCompareListings());
   Call("TransactionService.CommitTransaction", {{"txnId", store_["ids"]["reader"]}});
   ASSERT_EQ(daemon_->Terminate(), 0);
-  if (std::get<0>(GetParam()) == "7b17f03b") {  // today's schema, so nothing is migrated
+  const std::string release = std::get<0>(GetParam());
+  if (release == "7b17f03b" || release == "0ea6580e") {  // today's schema, so nothing is migrated
     for (const std::string& name : e2e::ListTree(dir_ / "store"))
       EXPECT_FALSE(name.starts_with("skep.db.v")) << name;
     return;
@@ -193,12 +194,16 @@ TEST_P(ReleasedStore, ResumesAnInterruptedUpgrade) {
   StartAndCompareListings();
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Stores,
-    ReleasedStore,
-    ::testing::Combine(
-        ::testing::Values("d27ee33", "98ade6d", "f682200c", "892ef463", "e77567e2", "7b17f03b"),
-        ::testing::Values("clean", "killed")));
+INSTANTIATE_TEST_SUITE_P(Stores,
+                         ReleasedStore,
+                         ::testing::Combine(::testing::Values("d27ee33",
+                                                              "98ade6d",
+                                                              "f682200c",
+                                                              "892ef463",
+                                                              "e77567e2",
+                                                              "7b17f03b",
+                                                              "0ea6580e"),
+                                            ::testing::Values("clean", "killed")));
 
 }  // namespace
 }  // namespace skep::compat

@@ -9,7 +9,7 @@ import json
 import sqlite3
 import time
 
-from tests.support.daemon.release_harness import RELEASE_3, RELEASE_4, RELEASE_5, RELEASE_6, CatalogCase
+from tests.support.daemon.release_harness import RELEASE_3, RELEASE_4, RELEASE_5, RELEASE_6, RELEASE_7, CatalogCase
 from tests.support.harness import json_lines, wait_for
 
 FRESH_QUERY = "SELECT s, count(*) AS n FROM hashed GROUP BY s"
@@ -287,3 +287,24 @@ class CatalogStoreOfRelease6Test(CatalogStoreOfRelease5Test):
 
 class CleanedCatalogStoreOfRelease6Test(CleanedCatalogStoreOfRelease5Test):
     release = RELEASE_6
+
+
+class CatalogStoreOfRelease7Test(CatalogStoreOfRelease5Test):
+    release = RELEASE_7
+    backup_file = "store/backup/skep.db.20270110T064021.309Z.backup"
+    batches = ("20270110T064000.899Z-replaced", "20270110T064001.064Z-replaced", "20270110T064001.452Z-replaced")
+
+    def check_rows(self):
+        super().check_rows()
+        self.refused("is already loaded into", f"LOAD DATA INPATH '{self.home}/landing/a.txt' INTO TABLE landed")
+        self.refused("--upgrade", "DELETE FROM by_hive2")
+
+
+class CleanedCatalogStoreOfRelease7Test(CleanedCatalogStoreOfRelease5Test):
+    release = RELEASE_7
+
+    def test_the_table_of_hive_2_is_upgraded(self):
+        self.upgrade()
+        self.ctl("compact", "shop.by_hive2", "--upgrade")
+        self.sql("DELETE FROM by_hive2 WHERE id = 2")
+        self.assertEqual(self.printed("SELECT * FROM by_hive2"), self.catalog["rows"]["by_hive2"][1:])

@@ -12,8 +12,8 @@ from tests.support.harness import FIXTURES, skip
 from tests.support.launcher import SKEPD
 
 RELEASES = FIXTURES / "../releases"
-RELEASE_2, RELEASE_3, RELEASE_4, RELEASE_5, RELEASE_6 = (
-    RELEASES / commit for commit in ("98ade6d", "f682200c", "892ef463", "e77567e2", "7b17f03b"))
+RELEASE_2, RELEASE_3, RELEASE_4, RELEASE_5, RELEASE_6, RELEASE_7 = (
+    RELEASES / commit for commit in ("98ade6d", "f682200c", "892ef463", "e77567e2", "7b17f03b", "0ea6580e"))
 
 
 def released(path):

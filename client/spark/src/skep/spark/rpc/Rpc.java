@@ -34,7 +34,7 @@ import skep.v1.TransactionServiceOuterClass;
  * release, or lacks the method's second path; see proto/wire/release.h.
  */
 final class Rpc {
-  static final String RELEASE = "0.7.0";
+  static final String RELEASE = "0.8.0";
 
   private static final Metadata.Key<String> RELEASE_KEY =
       Metadata.Key.of("skep-release", Metadata.ASCII_STRING_MARSHALLER);
