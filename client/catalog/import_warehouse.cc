@@ -28,7 +28,7 @@
 namespace skep::client {
 namespace {
 
-using Outcome = ImportedTable::Outcome;
+using ImportOutcome = ImportedTable::Outcome;
 
 class WarehouseImport {
  public:
@@ -63,7 +63,7 @@ class WarehouseImport {
       if (absl::IsUnavailable(status)) return status;
       if (status.ok()) continue;
       const bool plain = ReasonOf(status) == ErrorReason::kTableNotTransactional;
-      entry.outcome = plain ? Outcome::kSkipped : Outcome::kFailed;
+      entry.outcome = plain ? ImportOutcome::kSkipped : ImportOutcome::kFailed;
       entry.reason = MessageOf(status);
       if (options_.dry_run && !plain)
         AddOtherObstacles(SurveyTable({fs_, session.impl().clock()}, directory), entry);
@@ -138,7 +138,8 @@ class WarehouseImport {
       const absl::StatusOr<ddl::CreateTable> ddl = ddl::ParseCreateTable(sql);
       if (ReasonOf(ddl.status()) == ErrorReason::kNotSupported) {
         const std::string message = MessageOf(ddl.status());
-        report_.push_back({"", file, Outcome::kSkipped, message.substr(0, message.find('\n'))});
+        report_.push_back(
+            {"", file, ImportOutcome::kSkipped, message.substr(0, message.find('\n'))});
         continue;
       }
       if (!ddl.ok()) return Annotate(ddl.status(), Printable(file));
@@ -154,7 +155,7 @@ class WarehouseImport {
       if (paths.empty() && IsSelected(name, options_.only)) {
         report_.push_back({name.ToString(),
                            ddl->location,
-                           Outcome::kFailed,
+                           ImportOutcome::kFailed,
                            "its directory is not in the warehouse; correct the statement's "
                            "LOCATION or database, or use `skepctl register table`"});
       }
@@ -200,7 +201,7 @@ class WarehouseImport {
     if (known != registered_.end()) {
       entry.name = known->second.name.ToString();
       SKEP_RETURN_IF_ERROR(CheckNotFollowed(known->second));
-      entry.outcome = Outcome::kPresent;
+      entry.outcome = ImportOutcome::kPresent;
       if (spec.definition && spec.definition->bucket_count != known->second.bucket_count)
         entry.found.notes.emplace_back(
             "Its buckets differ from its DDL's; run `skepctl drop table`, which keeps the files, "
@@ -209,7 +210,7 @@ class WarehouseImport {
     }
     SKEP_RETURN_IF_ERROR(Complete(name, spec));
     SKEP_ASSIGN_OR_RETURN(entry.found, session.RegisterTable(spec));
-    entry.outcome = Outcome::kImported;
+    entry.outcome = ImportOutcome::kImported;
     return absl::OkStatus();
   }
 

@@ -19,8 +19,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kFirstPause{100};
-constexpr milliseconds kLongestPause{1'000};
+constexpr milliseconds kFirstLockPause{100};
+constexpr milliseconds kLongestLockPause{1'000};
 constexpr milliseconds kGiveUpDeadline{2'000};
 
 bool IsLost(const absl::Status& status) {
@@ -90,7 +90,7 @@ class LockWait {
 
   absl::StatusOr<LockGrant> Poll() {
     for (int64_t polls = 0; Now() < until_; ++polls) {
-      Sleep(Backoff(polls, kFirstPause, kLongestPause));
+      Sleep(Backoff(polls, kFirstLockPause, kLongestLockPause));
       v1::CheckLockRequest check;
       check.set_lock_id(id_.value());
       absl::StatusOr<v1::CheckLockResponse> answer =

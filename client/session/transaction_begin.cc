@@ -18,7 +18,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // A stream says WAITING so long before the deadline.
-constexpr milliseconds kMargin{300};
+constexpr milliseconds kBeginMargin{300};
 
 v1::OpenTransactionsRequest OpenRequest(const SessionOptions& session,
                                         const BeginOptions& options) {
@@ -209,7 +209,7 @@ absl::StatusOr<std::shared_ptr<RemoteTransaction>> RemoteTransaction::BeginFused
       v1::AbortTransactionsRequest abort;
       abort.add_txn_ids(txn);
       session->Call(std::move(abort)).status().IgnoreError();  // its lease ends it as well
-      if (session->clock().MonoNow() + kMargin < deadline) {
+      if (session->clock().MonoNow() + kBeginMargin < deadline) {
         open.clear_request_id();
         return absl::UnimplementedError("the session was lost while waiting for the lock");
       }

@@ -22,7 +22,7 @@
 namespace skep::duties {
 namespace {
 
-constexpr int64_t kHistoryLimit = 1'000;
+constexpr int64_t kExplainedHistory = 1'000;
 
 absl::StatusOr<std::vector<std::string>> DirectoriesToRemove(fs::FileSystem& fs,
                                                              const state::CleanTask& task,
@@ -127,7 +127,7 @@ std::string LockInTheWay(const state::State& state,
                          const std::string& partition) {
   state::ListLocks query;
   query.resource = LockResource{table.database, table.table, partition};
-  query.limit = kHistoryLimit;
+  query.limit = kExplainedHistory;
   for (const LockRow& row : state.Locks(query)) {
     if (!LocksConflict(row.kind, LockKind::kSharedRead)) continue;
     const std::string owner = row.txn.is_none() ? fmt::format("lock {}", row.lock.value())
@@ -216,7 +216,7 @@ absl::StatusOr<CompactionFacts> ReadCompactionFacts(const state::State& state,
     state::ListCompactions of_object;
     of_object.table = name;
     of_object.partition = one;
-    of_object.limit = kHistoryLimit;
+    of_object.limit = kExplainedHistory;
     facts.of_partition.push_back(state.compactions().List(of_object));
     facts.locked_by.push_back(LockInTheWay(state, name, one));
   }

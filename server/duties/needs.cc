@@ -10,13 +10,13 @@
 namespace skep::duties {
 namespace {
 
-struct RecordedDirectories {
+struct DirectoriesOnRecord {
   acid::Listing listing;
   compact::Sizes sizes;  // also of those that are replaced
 };
 
-RecordedDirectories DirectoriesOf(const RecordedFiles& files, const WriteIdSnapshot& write_ids) {
-  RecordedDirectories found;
+DirectoriesOnRecord DirectoriesOf(const RecordedFiles& files, const WriteIdSnapshot& write_ids) {
+  DirectoriesOnRecord found;
   std::vector<acid::AcidDir>& dirs = found.listing.dirs;
   for (const auto& [path, file] : files) {
     const std::string_view top = std::string_view(path).substr(0, path.find('/'));
@@ -59,7 +59,7 @@ NeedEstimator::NeedEstimator(const state::State& state,
 Need NeedEstimator::Of(const std::string& partition, Timestamp now) const {
   const TableRow& table = view_.table;
   const RecordedFiles& files = state_.files().FilesOf(table.id, partition);
-  const RecordedDirectories found = DirectoriesOf(files, view_.write_ids);
+  const DirectoriesOnRecord found = DirectoriesOf(files, view_.write_ids);
   const auto select = [&](const WriteIdSnapshot& ids) {
     return acid::SelectDirectories(found.listing, ids, visibility_).value_or(acid::Selection());
   };

@@ -81,7 +81,7 @@ absl::Status TakeSnapshot(Plan& plan, state::State& state, state::Now now, state
   return absl::OkStatus();
 }
 
-absl::Status Allocate(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
+absl::Status AllocatePlanned(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
   for (const TableName& table : plan.write_tables) {
     SKEP_ASSIGN_OR_RETURN(const state::AllocatedWriteIds allocated,
                           state.Allocate({table, {plan.txn}, {}, plan.declares_partitions}, now, unit));
@@ -91,7 +91,7 @@ absl::Status Allocate(Plan& plan, state::State& state, state::Now now, state::Un
 }
 
 // What the snapshot shows can be told once the unit that took it is published.
-absl::Status Look(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
+absl::Status LookAtLocks(Plan& plan, state::State& state, state::Now now, state::Unit& unit) {
   plan.lists.txn = plan.txn;
   if (!plan.lists.tables.empty() || plan.lists.names_all) {
     SKEP_ASSIGN_OR_RETURN(const state::ValidWriteIds lists,
@@ -115,12 +115,12 @@ void UndoLater(const PlanPtr& plan, loop::BatchCore& core) {
   }));
 }
 
-using Done = std::function<void(const absl::Status&)>;
+using BeginDone = std::function<void(const absl::Status&)>;
 
 // Runs `step` in a unit of its own; `done` gets its outcome when that is durable. A failed step
 // leaves no transaction.
 template <class Step>
-void RunStep(const PlanPtr& plan, loop::BatchCore& core, Step step, Done done) {
+void RunStep(const PlanPtr& plan, loop::BatchCore& core, Step step, BeginDone done) {
   core.RunOwned(loop::MakeCommand(
       [plan, step](state::State& state, state::Now now, state::Unit& unit) {
         plan->failed = step(*plan, state, now, unit);
@@ -133,12 +133,12 @@ void RunStep(const PlanPtr& plan, loop::BatchCore& core, Step step, Done done) {
 }
 
 // After the unit that is open now: the lists, then `done`.
-void LookAfterUnit(const PlanPtr& plan, loop::BatchCore& core, Done done) {
+void LookAfterUnit(const PlanPtr& plan, loop::BatchCore& core, BeginDone done) {
   core.RunOwned(
       loop::MakeCommand([](state::State&, state::Now, state::Unit&) {},
                         [plan, &core, done = std::move(done)](const absl::Status& stored) {
                           if (!stored.ok()) return done(stored);
-                          RunStep(plan, core, Look, done);
+                          RunStep(plan, core, LookAtLocks, done);
                         }));
 }
 
@@ -156,11 +156,11 @@ void TellOutcome(const PlanPtr& plan, const absl::Status& status, const loop::Se
 void GoOnAtGrant(const PlanPtr& plan, loop::BatchCore& core, const loop::SendNotice& send) {
   const auto take = [](Plan& p, state::State& state, state::Now now, state::Unit& unit) {
     SKEP_RETURN_IF_ERROR(TakeSnapshot(p, state, now, unit));
-    return Allocate(p, state, now, unit);
+    return AllocatePlanned(p, state, now, unit);
   };
   RunStep(plan, core, take, [plan, &core, send](const absl::Status& status) {
     if (!status.ok() || !plan->looks()) return TellOutcome(plan, status, send);
-    RunStep(plan, core, Look, [plan, send](const absl::Status& looked) {
+    RunStep(plan, core, LookAtLocks, [plan, send](const absl::Status& looked) {
       TellOutcome(plan, looked, send);
     });
   });
@@ -197,7 +197,7 @@ absl::Status OpenAndLock(Plan& plan, Context& context) {
     // far as a write id or a list, its snapshot is that of the grant, and this one is refused.
     if (opened.repeated) TakeSnapshot(plan, context.state, context.now, context.unit).IgnoreError();
   }
-  return Allocate(plan, context.state, context.now, context.unit);
+  return AllocatePlanned(plan, context.state, context.now, context.unit);
 }
 
 }  // namespace

@@ -27,9 +27,9 @@ absl::Status Enqueue(const v1::EnqueueCompactionRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status Get(const v1::GetCompactionRequest& request,
-                 Context& context,
-                 v1::GetCompactionResponse* response) {
+absl::Status CompactionLookup(const v1::GetCompactionRequest& request,
+                              Context& context,
+                              v1::GetCompactionResponse* response) {
   SKEP_RETURN_IF_ERROR(wire::CheckId("compaction_id", request.compaction_id()));
   state::ListCompactions query;
   query.id = CompactionId(request.compaction_id());
@@ -44,9 +44,9 @@ absl::Status Get(const v1::GetCompactionRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status List(const v1::ListCompactionsRequest& request,
-                  Context& context,
-                  v1::ListCompactionsResponse* response) {
+absl::Status CompactionListing(const v1::ListCompactionsRequest& request,
+                               Context& context,
+                               v1::ListCompactionsResponse* response) {
   SKEP_ASSIGN_OR_RETURN(state::ListCompactions command, wire::FromProto(request));
   const int64_t page = command.limit++;  // one more shows whether there is a next page
   for (const CompactionRow& row : context.state.compactions().List(command)) {
@@ -145,8 +145,8 @@ absl::Status ListNeeds(const Dependencies& d,
 loop::Service MakeCompactionService(const Dependencies& d) {
   loop::Service service{"skep.v1.CompactionService", {}};
   AddMethod(service, "EnqueueCompaction", Enqueue, {.makes = true});
-  AddMethod(service, "GetCompaction", Get);
-  AddMethod(service, "ListCompactions", List);
+  AddMethod(service, "GetCompaction", CompactionLookup);
+  AddMethod(service, "ListCompactions", CompactionListing);
   AddMethod(service, "CancelCompaction", Cancel);
   AddMethod(service, "PlanCompaction", PlanCompaction, d);
   AddMethod(service, "ListCompactionNeeds", ListNeeds, d);

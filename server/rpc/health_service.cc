@@ -13,7 +13,7 @@ using grpc::health::v1::HealthCheckResponse;
 
 enum Method { kCheck = 0, kWatch = 1 };
 
-HealthCheckResponse Response(HealthCheckResponse::ServingStatus status) {
+HealthCheckResponse HealthResponse(HealthCheckResponse::ServingStatus status) {
   HealthCheckResponse response;
   response.set_status(status);
   return response;
@@ -36,7 +36,7 @@ std::unique_ptr<loop::StreamService> HealthService::MakeStreams() {
 void HealthService::SetServing(bool serving) {
   if (serving_ == serving) return;
   serving_ = serving;
-  for (const auto& [stream, name] : watchers_) stream->Write(Response(StatusOf(serving_)));
+  for (const auto& [stream, name] : watchers_) stream->Write(HealthResponse(StatusOf(serving_)));
 }
 
 void HealthService::Message(loop::Stream& stream, std::string bytes) {
@@ -46,11 +46,11 @@ void HealthService::Message(loop::Stream& stream, std::string bytes) {
                      std::find(names_.begin(), names_.end(), request.service()) != names_.end();
   if (stream.method() == kCheck) {
     if (!known) return stream.Finish({grpc::StatusCode::NOT_FOUND, "no such service"});
-    stream.Write(Response(StatusOf(serving_)));
+    stream.Write(HealthResponse(StatusOf(serving_)));
     return stream.Finish(grpc::Status::OK);
   }
   if (known) watchers_[&stream] = request.service();
-  stream.Write(Response(known ? StatusOf(serving_) : HealthCheckResponse::SERVICE_UNKNOWN));
+  stream.Write(HealthResponse(known ? StatusOf(serving_) : HealthCheckResponse::SERVICE_UNKNOWN));
 }
 
 }  // namespace skep::rpc

@@ -112,9 +112,9 @@ absl::Status LockView(const v1::LockViewRebuildRequest& request,
   return absl::OkStatus();
 }
 
-absl::Status List(const v1::ListLocksRequest& request,
-                  Context& context,
-                  v1::ListLocksResponse* response) {
+absl::Status LockListing(const v1::ListLocksRequest& request,
+                         Context& context,
+                         v1::ListLocksResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const state::ListLocks command, wire::FromProto(request));
   if (command.after.is_none()) {
     for (const state::ViewLock& view : context.state.views().ViewLocks(command)) {
@@ -155,7 +155,7 @@ loop::Service MakeLockService() {
   AddMethod(service, "CheckLock", Check, {.registered = kHot});
   AddMethod(service, "ReleaseLock", Release, reserved);
   AddMethod(service, "LockViewRebuild", LockView);
-  AddMethod(service, "ListLocks", List, {.call_class = loop::CallClass::kOperator});
+  AddMethod(service, "ListLocks", LockListing, {.call_class = loop::CallClass::kOperator});
   return service;
 }
 

@@ -25,10 +25,10 @@
 namespace skep::rpc {
 namespace {
 
-absl::Status Create(const Dependencies& d,
-                    const v1::CreateTableRequest& request,
-                    Context& context,
-                    v1::CreateTableResponse*) {
+absl::Status CreateRequested(const Dependencies& d,
+                             const v1::CreateTableRequest& request,
+                             Context& context,
+                             v1::CreateTableResponse*) {
   SKEP_ASSIGN_OR_RETURN(state::CreateTable command, wire::FromProto(request));
   const auto database = context.state.catalog().FindDatabase(command.name.database);
   CreateTable(d,
@@ -39,11 +39,11 @@ absl::Status Create(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status Register(const Dependencies& d,
-                      const v1::RegisterTableRequest& request,
-                      Context& context,
-                      decltype(&RegisterTable) start,
-                      bool place_only = false) {
+absl::Status RegisterRequested(const Dependencies& d,
+                               const v1::RegisterTableRequest& request,
+                               Context& context,
+                               decltype(&RegisterTable) start,
+                               bool place_only = false) {
   SKEP_ASSIGN_OR_RETURN(state::ReserveTable reserve, wire::FromProto(request));
   duties::RegisterScanRequest scan;
   scan.name = reserve.name;
@@ -67,10 +67,10 @@ absl::Status Register(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status Get(const Dependencies& d,
-                 const v1::GetTableRequest& request,
-                 Context& context,
-                 v1::GetTableResponse* response) {
+absl::Status TableLookup(const Dependencies& d,
+                         const v1::GetTableRequest& request,
+                         Context& context,
+                         v1::GetTableResponse* response) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.name(), "name"));
   SKEP_RETURN_IF_ERROR(wire::CheckOptionalId("txn_id", request.txn_id()));
   SKEP_ASSIGN_OR_RETURN(
@@ -86,9 +86,9 @@ absl::Status Get(const Dependencies& d,
   return absl::OkStatus();
 }
 
-absl::Status List(const v1::ListTablesRequest& request,
-                  Context& context,
-                  v1::ListTablesResponse* response) {
+absl::Status TableListing(const v1::ListTablesRequest& request,
+                          Context& context,
+                          v1::ListTablesResponse* response) {
   // After any other reason, such a client would write without its check.
   if (request.with_dropped()) {
     return MakeError(ErrorReason::kLocationNotAllowed,
@@ -237,20 +237,20 @@ absl::Status ListDirectories(const Dependencies& d,
 
 loop::Service MakeTableService(const Dependencies& d) {
   loop::Service service{"skep.v1.TableService", {}};
-  AddMethod(service, "CreateTable", Create, d, {.makes = true});
+  AddMethod(service, "CreateTable", CreateRequested, d, {.makes = true});
   AddMethod<v1::RegisterTableRequest, v1::RegisterTableResponse>(
       service,
       "RegisterTable",
       [&d](const auto& request, Context& context, auto*) {
-        return Register(d, request, context, RegisterTable);
+        return RegisterRequested(d, request, context, RegisterTable);
       },
       {.makes = true});
   AddMethod<v1::InspectTableRequest, v1::InspectTableResponse>(
       service, "InspectTable", [&d](const auto& request, Context& context, auto*) {
-        return Register(d, request.request(), context, InspectTable, request.place_only());
+        return RegisterRequested(d, request.request(), context, InspectTable, request.place_only());
       });
-  AddMethod(service, "GetTable", Get, d);
-  AddMethod(service, "ListTables", List);
+  AddMethod(service, "GetTable", TableLookup, d);
+  AddMethod(service, "ListTables", TableListing);
   AddMethod(service, "ListPartitions", ListPartitions);
   AddMethod(service, "DropTable", Drop, d, {.makes = true});
   AddMethod(service, "SetTableProperties", SetProperties, d, {.makes = true});

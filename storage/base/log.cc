@@ -47,7 +47,7 @@ struct LoggerState {
   std::shared_ptr<spdlog::logger> logger ABSL_GUARDED_BY(mutex);
 };
 
-LoggerState& State() {
+LoggerState& TheLogger() {
   static LoggerState* const state =
       new LoggerState();  // never destroyed: logging works until the end
   return *state;
@@ -68,7 +68,7 @@ std::shared_ptr<spdlog::logger> MakeLogger(const LogOptions& options) {
 }
 
 std::shared_ptr<spdlog::logger> CurrentLogger(LogOptions::Format* format) {
-  LoggerState& state = State();
+  LoggerState& state = TheLogger();
   absl::MutexLock lock(&state.mutex);
   if (state.logger == nullptr) state.logger = MakeLogger(state.options);
   if (format != nullptr) *format = state.options.format;
@@ -140,7 +140,7 @@ void Log(LogLevel level, std::string_view event, std::initializer_list<LogField>
 }
 
 absl::Status ConfigureLogging(const LogOptions& options) {
-  LoggerState& state = State();
+  LoggerState& state = TheLogger();
   absl::MutexLock lock(&state.mutex);
   try {
     state.logger = MakeLogger(options);
@@ -154,7 +154,7 @@ absl::Status ConfigureLogging(const LogOptions& options) {
 void ReopenLogFile() {
   LogOptions options;
   {
-    LoggerState& state = State();
+    LoggerState& state = TheLogger();
     absl::MutexLock lock(&state.mutex);
     options = state.options;
   }

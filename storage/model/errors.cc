@@ -111,12 +111,12 @@ std::vector<std::string> PayloadParts(const absl::Status& status) {
   return parts;
 }
 
-absl::string_view ToAbsl(std::string_view text) { return {text.data(), text.size()}; }
+absl::string_view AbslView(std::string_view text) { return {text.data(), text.size()}; }
 
 }  // namespace
 
 absl::Status MakeError(ErrorReason reason, std::string_view message, ErrorMetadata metadata) {
-  absl::Status status(CodeOf(reason), ToAbsl(message));
+  absl::Status status(CodeOf(reason), AbslView(message));
   std::string payload(ReasonName(reason));
   for (const auto& [key, value] : metadata) {
     payload += '\0' + WithoutNul(key) + '\0' + WithoutNul(value);
@@ -140,7 +140,7 @@ ErrorMetadata MetadataOf(const absl::Status& status) {
 
 absl::Status Annotate(const absl::Status& status, std::string_view context) {
   if (status.ok()) return status;
-  absl::Status annotated(status.code(), ToAbsl(std::string(context) + ": " + MessageOf(status)));
+  absl::Status annotated(status.code(), AbslView(std::string(context) + ": " + MessageOf(status)));
   status.ForEachPayload([&](absl::string_view url, const absl::Cord& payload) {
     annotated.SetPayload(url, payload);
   });

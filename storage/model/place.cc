@@ -8,7 +8,7 @@
 namespace skep {
 namespace {
 
-std::string KeyOf(const std::string& location) {
+std::string LocationKey(const std::string& location) {
   const size_t end = location.starts_with('/') ? location.npos : location.find("://");
   if (end == location.npos) return location;
   const std::string_view scheme = std::string_view(location).substr(0, end);
@@ -28,9 +28,9 @@ std::string KeyOf(const std::string& location) {
 }  // namespace
 
 Place::Place(std::string location, const AliasesOf& aliases_of)
-    : spelling_(std::move(location)), keys_{KeyOf(spelling_)} {
+    : spelling_(std::move(location)), keys_{LocationKey(spelling_)} {
   if (!aliases_of) return;
-  for (const std::string& alias : aliases_of(key())) keys_.push_back(KeyOf(alias));
+  for (const std::string& alias : aliases_of(key())) keys_.push_back(LocationKey(alias));
 }
 
 std::optional<std::string> Place::Below(const Place& outer) const {
@@ -56,8 +56,8 @@ bool HasPathPrefix(std::string_view path, std::string_view prefix) {
 }
 
 bool IsInRoot(const std::string& location, const std::string& root) {
-  const std::string key = KeyOf(location);
-  return key.starts_with("abfss:") ? HasPathPrefix(key, KeyOf(root))
+  const std::string key = LocationKey(location);
+  return key.starts_with("abfss:") ? HasPathPrefix(key, LocationKey(root))
                                    : HasPathPrefix(location, root);
 }
 

@@ -94,8 +94,8 @@ class HadoopConfigReader {
 
  private:
   absl::Status AddChildren(pugi::xml_node parent, const std::string& path, int depth) {
-    constexpr int kMaxDepth = 12;  // ends a cycle of includes
-    if (depth > kMaxDepth) return absl::OkStatus();
+    constexpr int kMaxIncludeDepth = 12;  // ends a cycle of includes
+    if (depth > kMaxIncludeDepth) return absl::OkStatus();
     for (const pugi::xml_node item : parent.children()) {
       std::string_view element = item.name();
       element.remove_prefix(element.find(':') + 1);

@@ -13,14 +13,14 @@ namespace {
 using ::skep::testing::HasReason;
 using ::skep::testing::IsOkAndHolds;
 
-v1::ListTransactionsRequest Request(const std::string& user) {
+v1::ListTransactionsRequest ListRequest(const std::string& user) {
   v1::ListTransactionsRequest request;
   request.set_user(user);
   return request;
 }
 
 TEST(PageToken, GoesOnAfterTheLastItemUnderTheSameFilter) {
-  v1::ListTransactionsRequest request = Request("ada");
+  v1::ListTransactionsRequest request = ListRequest("ada");
   const std::string token = MakePageToken(FilterOf(request), "417");
   request.set_page_token(token);
   request.set_page_size(7);  // may change between pages
@@ -33,13 +33,13 @@ TEST(PageToken, AnEmptyOneIsTheFirstPage) {
 }
 
 TEST(PageToken, IsRefusedUnderAnotherFilter) {
-  const std::string token = MakePageToken(FilterOf(Request("ada")), "417");
-  EXPECT_THAT(ReadIdPageToken(FilterOf(Request("bob")), token),
+  const std::string token = MakePageToken(FilterOf(ListRequest("ada")), "417");
+  EXPECT_THAT(ReadIdPageToken(FilterOf(ListRequest("bob")), token),
               HasReason(ErrorReason::kInvalidRequest));
 }
 
 TEST(PageToken, IsRefusedWhenDamaged) {
-  const uint64_t filter = FilterOf(Request("ada"));
+  const uint64_t filter = FilterOf(ListRequest("ada"));
   const std::string token = MakePageToken(filter, "417");
   for (const std::string& bad :
        {token + "0", token.substr(1), std::string("417"), token.substr(0, 16)}) {

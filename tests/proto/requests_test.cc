@@ -21,7 +21,7 @@ using ::skep::testing::HasReason;
 using ::skep::testing::IsOk;
 
 template <class Request>
-struct Case {
+struct RequestsCase {
   const char* name;
   const char* field;
   std::function<void(Request*)> damage;
@@ -29,9 +29,9 @@ struct Case {
 
 // `good` passes; each damage is refused and names its field.
 template <class Request>
-void EachIsRefused(const Request& good, const std::vector<Case<Request>>& cases) {
+void EachIsRefused(const Request& good, const std::vector<RequestsCase<Request>>& cases) {
   ASSERT_THAT(FromProto(good), IsOk());
-  for (const Case<Request>& c : cases) {
+  for (const RequestsCase<Request>& c : cases) {
     SCOPED_TRACE(c.name);
     Request request = good;
     c.damage(&request);

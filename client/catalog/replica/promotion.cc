@@ -15,7 +15,7 @@
 namespace skep::client {
 namespace {
 
-absl::StatusOr<std::vector<TableInfo>> FindReplicas(Session& session, const TableChoice& choice) {
+absl::StatusOr<std::vector<TableInfo>> ChosenReplicas(Session& session, const TableChoice& choice) {
   SKEP_ASSIGN_OR_RETURN(std::vector<TableInfo> tables, ListReadableTablesAndViews(session));
   std::erase_if(tables, [&](const TableInfo& table) {
     return !choice.Contains(table.name) || !Ownership(table).is_replica();
@@ -91,7 +91,7 @@ absl::StatusOr<std::vector<TableInfo>> PromoteReplicas(Session& session,
                                                        const ReplicationOptions& options) {
   SKEP_ASSIGN_OR_RETURN(const auto txn,
                         BeginReplication(session, options.tables, options.lock, options.on_wait));
-  SKEP_ASSIGN_OR_RETURN(auto replicas, FindReplicas(session, options.tables));
+  SKEP_ASSIGN_OR_RETURN(auto replicas, ChosenReplicas(session, options.tables));
   std::vector<TableName> names;
   std::vector<const TableInfo*> tables;
   std::vector<v1::ReplicaChange> changes;

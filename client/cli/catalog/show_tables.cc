@@ -49,7 +49,7 @@ std::string ColumnsText(const google::protobuf::RepeatedPtrField<v1::Column>& co
   return JoinText(columns, ", ", [](const auto& one) { return one.name() + " " + one.type(); });
 }
 
-std::string Describe(const v1::Constraint& constraint) {
+std::string ConstraintText(const v1::Constraint& constraint) {
   std::string text = LowerWords(EnumWord(constraint.kind()));
   if (!constraint.columns().empty()) text += " (" + Joined(constraint.columns()) + ")";
   if (!constraint.expression().empty()) text += " " + Printable(constraint.expression());
@@ -129,7 +129,8 @@ absl::StatusOr<int> RunCommand(Run& run, const ShowTable& options) {
     block.Add(table.view().materialized() ? "materializes" : "query",
               Printable(table.view().query()));
   }
-  for (const auto& one : table.constraints()) block.Add("constraint " + one.name(), Describe(one));
+  for (const auto& one : table.constraints())
+    block.Add("constraint " + one.name(), ConstraintText(one));
   for (const auto& [key, value] : SortedProperties(table)) block.Add("property " + key, value);
   SKEP_RETURN_IF_ERROR(PrintReply(run, reply, block.ToString()));
   return kDone;

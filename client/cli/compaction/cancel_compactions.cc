@@ -24,7 +24,7 @@ absl::StatusOr<v1::Compaction> CallWithId(Run& run, int64_t id) {
 }
 
 // The queued ones come first, so that no worker goes on to the next.
-absl::Status AddUnfinished(Run& run, const Targets& targets, std::vector<int64_t>* ids) {
+absl::Status AddUnfinishedIds(Run& run, const Targets& targets, std::vector<int64_t>* ids) {
   std::vector<int64_t> running;
   for (const TableRow& table : targets.tables) {
     v1::ListCompactionsRequest request;
@@ -54,7 +54,7 @@ absl::StatusOr<int> FindIds(Run& run, const CancelCompactions& options, std::vec
       continue;
     }
     SKEP_ASSIGN_OR_RETURN(const Targets targets, FindTargets(run, target, options.where));
-    SKEP_RETURN_IF_ERROR(AddUnfinished(run, targets, ids));
+    SKEP_RETURN_IF_ERROR(AddUnfinishedIds(run, targets, ids));
     if (targets.code != kDone) code = targets.code;
   }
   return code;

@@ -14,9 +14,9 @@
 namespace skep::cli {
 namespace {
 
-absl::Status Refuse(const std::string& directory,
-                    const std::string& where,
-                    std::string_view advice = "choose another directory") {
+absl::Status RefuseDirectory(const std::string& directory,
+                             const std::string& where,
+                             std::string_view advice = "choose another directory") {
   return MakeError(ErrorReason::kLocationNotAllowed,
                    fmt::format("{} is in {}; {}", Printable(directory), where, advice),
                    {{"path", directory}});
@@ -42,7 +42,7 @@ absl::Status CheckOutput(Run& run,
   const absl::Status served = CheckIsServed(run, place);
   const std::string root = served.ok() ? "" : client::FindMarkedRoot(file_system, place);
   if (!root.empty()) {
-    return Refuse(
+    return RefuseDirectory(
         directory,
         fmt::format("the warehouse {}, and only its server knows what is free there, but {}",
                     Printable(root),
@@ -56,7 +56,7 @@ absl::Status CheckOutput(Run& run,
   }
   // An external table's trash may lie outside the warehouse too.
   if (std::ranges::count(SplitText(place.spelling(), '/'), acid::kTrashDir) > 0)
-    return Refuse(directory, "the trash, which expires");
+    return RefuseDirectory(directory, "the trash, which expires");
   return table::UnregisteredTables(file_system).CheckMayHoldDeltas(directory);
 }
 

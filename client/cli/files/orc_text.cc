@@ -36,7 +36,7 @@ const Json& Object(const Json& object, std::string_view field) {
   static const Json kNothing = Json::object();
   return Child(object, field, kNothing);
 }
-const Json& List(const Json& object, std::string_view field) {
+const Json& ArrayField(const Json& object, std::string_view field) {
   static const Json kNothing = Json::array();
   return Child(object, field, kNothing);
 }
@@ -122,7 +122,7 @@ void AddAcid(const Json& facts, TextBlock* block) {
   }
   if (acid.contains("keyIndex")) {
     block->Add("hive.acid.key.index",
-               Counted(static_cast<int64_t>(List(acid, "keyIndex").size()), "entry") +
+               Counted(static_cast<int64_t>(ArrayField(acid, "keyIndex").size()), "entry") +
                    ", shown at the stripes");
   } else if (Object(facts, "metadata").contains("hive.acid.key.index")) {
     block->Add("hive.acid.key.index", "does not fit the stripes: ignored");
@@ -138,16 +138,16 @@ void AddAcid(const Json& facts, TextBlock* block) {
 // Which columns have streams of a kind in some stripe.
 std::string ColumnsWith(const Json& facts, std::string_view prefix) {
   std::vector<std::string> names;
-  for (const Json& column : List(facts, "columns")) {
+  for (const Json& column : ArrayField(facts, "columns")) {
     const auto id = static_cast<size_t>(Number(column, "id"));
     const auto has = [&](const Json& stripe) {
       if (stripe.contains("error")) return false;
-      const Json& streams = List(List(stripe, "columns").at(id), "streams");
+      const Json& streams = ArrayField(ArrayField(stripe, "columns").at(id), "streams");
       return std::any_of(streams.begin(), streams.end(), [&](const Json& stream) {
         return Text(stream, "kind").starts_with(prefix);
       });
     };
-    const Json& stripes = List(facts, "stripes");
+    const Json& stripes = ArrayField(facts, "stripes");
     if (std::any_of(stripes.begin(), stripes.end(), has)) names.push_back(Text(column, "name"));
   }
   return JoinText(names, ", ");
@@ -174,9 +174,9 @@ std::string FileText(const Json& facts) {
                   (software.empty() ? "" : ", software " + software));
     block.Add("rows",
               Counted(Number(facts, "rows"), "row") + " in " +
-                  Counted(static_cast<int64_t>(List(facts, "stripes").size()), "stripe"));
+                  Counted(static_cast<int64_t>(ArrayField(facts, "stripes").size()), "stripe"));
     int64_t rows = 0;
-    for (const Json& stripe : List(facts, "stripes")) rows += Number(stripe, "rows");
+    for (const Json& stripe : ArrayField(facts, "stripes")) rows += Number(stripe, "rows");
     if (rows != Number(facts, "rows") && !facts.contains("error"))
       block.Add("but", "its stripes have " + Counted(rows, "row") + ", and those are read");
     block.Add("calendar", CalendarText(facts));
@@ -190,12 +190,12 @@ std::string FileText(const Json& facts) {
   return block.ToString();
 }
 
-std::string ColumnsText(const Json& facts) {
+std::string OrcColumnsText(const Json& facts) {
   Listing listing;
   listing.columns = {{"ID", false, true}, {"COLUMN"}, {"TYPE"}};
   listing.columns.insert(
       listing.columns.end(), StatisticsColumns().begin(), StatisticsColumns().end());
-  for (const Json& column : List(facts, "columns")) {
+  for (const Json& column : ArrayField(facts, "columns")) {
     std::vector<std::string> row = {Cell(column, "id"), Cell(column, "name"), Cell(column, "type")};
     AddStatistics(Object(column, "statistics"), &row);
     listing.rows.push_back(std::move(row));
@@ -217,23 +217,23 @@ std::string StripeText(const Json& facts, const Json& stripe) {
                 ": index " + Bytes(stripe, "indexLength") + ", data " +
                 Bytes(stripe, "dataLength") + ", footer " + Bytes(stripe, "footerLength"));
   block.Add("  writer zone", Text(stripe, "writerZone"));
-  const Json& keys = List(Object(facts, "acid"), "keyIndex");
+  const Json& keys = ArrayField(Object(facts, "acid"), "keyIndex");
   if (index < keys.size()) block.Add("  last key", KeyText(keys[index]));
-  block.Add("  foreign streams", StreamsText(List(stripe, "foreignStreams")));
+  block.Add("  foreign streams", StreamsText(ArrayField(stripe, "foreignStreams")));
   block.Add("  cannot be read", Text(stripe, "error"));
 
   Listing listing;
   listing.columns = {{"ID", false, true}, {"COLUMN"}, {"ENCODING"}, {"STREAMS"}};
   listing.columns.insert(
       listing.columns.end(), StatisticsColumns().begin(), StatisticsColumns().end());
-  for (const Json& column : List(stripe, "columns")) {
+  for (const Json& column : ArrayField(stripe, "columns")) {
     const auto id = static_cast<size_t>(Number(column, "id"));
     std::string encoding = Text(column, "encoding");
     if (column.contains("dictionarySize")) encoding += " of " + Cell(column, "dictionarySize");
     std::vector<std::string> row = {Cell(column, "id"),
-                                    Cell(List(facts, "columns").at(id), "name"),
+                                    Cell(ArrayField(facts, "columns").at(id), "name"),
                                     encoding,
-                                    StreamsText(List(column, "streams"))};
+                                    StreamsText(ArrayField(column, "streams"))};
     AddStatistics(Object(column, "statistics"), &row);
     listing.rows.push_back(std::move(row));
   }
@@ -243,8 +243,8 @@ std::string StripeText(const Json& facts, const Json& stripe) {
 }  // namespace
 
 std::string OrcText(const Json& facts) {
-  std::string text = FileText(facts) + ColumnsText(facts);
-  for (const Json& stripe : List(facts, "stripes")) text += StripeText(facts, stripe);
+  std::string text = FileText(facts) + OrcColumnsText(facts);
+  for (const Json& stripe : ArrayField(facts, "stripes")) text += StripeText(facts, stripe);
   return text;
 }
 

@@ -89,7 +89,7 @@ std::string CompactionText(const v1::Event::CompactionChanged& e) {
 }
 
 // What happened, in a sentence.
-std::string Sentence(const v1::Event& event) {
+std::string EventSentence(const v1::Event& event) {
   switch (event.what_case()) {
     case v1::Event::kOpened: {
       const int64_t first = event.opened().first_txn_id();
@@ -137,7 +137,7 @@ std::string Line(const v1::Event& event, Zone zone) {
                                revision.seq(),
                                revision.index(),
                                time ? FormatTime(*time, zone) : "",
-                               Sentence(event)));
+                               EventSentence(event)));
 }
 
 // "41" or "41.3".
@@ -157,7 +157,7 @@ absl::StatusOr<v1::Revision> RevisionOf(const std::string& text) {
                     {{"field", "after"}});
 }
 
-absl::StatusOr<v1::WatchEventsRequest> RequestOf(const WatchEvents& options) {
+absl::StatusOr<v1::WatchEventsRequest> WatchRequest(const WatchEvents& options) {
   v1::WatchEventsRequest request;
   if (!options.after.empty()) {
     SKEP_ASSIGN_OR_RETURN(*request.mutable_after(), RevisionOf(options.after));
@@ -186,7 +186,7 @@ absl::StatusOr<int> RunCommand(Run& run, const WatchEvents& options) {
   if (!json && output != Output::kTable) {
     return UsageError("watch events prints text, or JSON lines with --json", {{"field", "output"}});
   }
-  SKEP_ASSIGN_OR_RETURN(const auto request, RequestOf(options));
+  SKEP_ASSIGN_OR_RETURN(const auto request, WatchRequest(options));
   int64_t left = run.global().limit;
   bool enough = false;
   absl::Status broken;

@@ -20,7 +20,6 @@ namespace {
 using format::AvroKind;
 using format::AvroType;
 using format::JsonValue;
-using Logical = ConnectSchema::Logical;
 
 // Empty if there is none.
 std::string AttributeOf(const nlohmann::json& object, const char* name) {

@@ -10,7 +10,6 @@ namespace skep::kafka {
 namespace {
 
 using format::JsonValue;
-using Logical = ConnectSchema::Logical;
 
 constexpr int64_t kMillis = 1'000;
 constexpr int64_t kMicros = 1'000'000;

@@ -43,6 +43,8 @@ struct ConnectSchema {
   HiveType ColumnType() const;
 };
 
+using Logical = ConnectSchema::Logical;
+
 // From the member `schema` that Connect's JsonConverter writes; nullopt if it is something else.
 std::optional<ConnectSchema> ParseConnectSchema(const format::JsonValue& json);
 

@@ -24,7 +24,6 @@ namespace skep::kafka {
 namespace {
 
 using format::JsonValue;
-using Logical = ConnectSchema::Logical;
 
 constexpr int64_t kNanosInSecond = 1'000'000'000;
 

@@ -177,7 +177,6 @@ absl::StatusOr<bool> DocumentRows::IsPlaceholder(const format::JsonValue& value,
                                                  const Column& column,
                                                  const ConnectSchema* schema) const {
   using Form = Placeholder::Form;
-  using Logical = ConnectSchema::Logical;
   const Form form = PlaceholderFormOf(value);
   if (form == Form::kNone || form == Form::kPlain) return form == Form::kPlain;
   const bool is_list = column.type.kind == TypeKind::kList;

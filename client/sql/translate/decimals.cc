@@ -28,7 +28,7 @@ Wide Shifted(Wide value, int32_t digits) {
 }
 
 // Of dividend * 10^shift and divisor, rounded half up.
-Wide Quotient(const Wide& dividend, const Wide& divisor, int32_t shift) {
+Wide WideQuotient(const Wide& dividend, const Wide& divisor, int32_t shift) {
   if (shift == 0 && divisor == 1) return dividend;
   const Wide whole_divisor = Shifted(divisor, -shift);
   Wide quotient;
@@ -42,12 +42,16 @@ Wide Quotient(const Wide& dividend, const Wide& divisor, int32_t shift) {
 std::optional<Wide> Compute(
     char operation, Wide a, int32_t a_scale, Wide b, int32_t b_scale, int32_t scale) {
   if ((operation == '/' || operation == '%') && b == 0) return std::nullopt;
-  if (operation == '/') return Quotient(a, b, scale - a_scale + b_scale);
-  if (operation == '*') return Quotient(a * b, 1, scale - a_scale - b_scale);
+  if (operation == '/') return WideQuotient(a, b, scale - a_scale + b_scale);
+  if (operation == '*') return WideQuotient(a * b, 1, scale - a_scale - b_scale);
   const int32_t common = std::max(a_scale, b_scale);
   a = Shifted(a, common - a_scale);
   b = Shifted(b, common - b_scale);
-  return Quotient(operation == '%' ? a % b : operation == '+' ? a + b : a - b, 1, scale - common);
+  return WideQuotient(operation == '%'   ? a % b
+                      : operation == '+' ? a + b
+                                         : a - b,
+                      1,
+                      scale - common);
 }
 
 // The same for a product or a quotient, or nullopt if a step needs more than 128 bits.

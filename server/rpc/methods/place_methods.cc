@@ -17,12 +17,12 @@
 namespace skep::rpc {
 namespace {
 
-using Request = v1::CheckPlacesRequest;
+using PlacesRequest = v1::CheckPlacesRequest;
 using state::Claim;
 
 bool IsLocal(const std::string& location) { return location.starts_with('/'); }
 
-bool IsKnown(const Request& request, const Claim& claim) {
+bool IsKnown(const PlacesRequest& request, const Claim& claim) {
   return request.known_databases().empty() ||
          std::ranges::count(request.known_databases(), claim.table.database) > 0;
 }
@@ -37,9 +37,12 @@ std::vector<std::string> OwnPlaces(const Dependencies& d) {
 
 class PlaceJudge {
  public:
-  PlaceJudge(const Dependencies& d, const Request& request, const state::State& state, TableId own)
+  PlaceJudge(const Dependencies& d,
+             const PlacesRequest& request,
+             const state::State& state,
+             TableId own)
       : roots_(OwnPlaces(d)), request_(request), locations_(state.locations()), own_(own) {
-    for (const Request::Place& link : request.links()) {
+    for (const PlacesRequest::Place& link : request.links()) {
       for (Claim& claim : ClaimsOn(link.location())) {
         if (claim.directory != link.location()) continue;
         claim.directory = link.real();
@@ -66,14 +69,14 @@ class PlaceJudge {
   }
 
   const std::vector<std::string> roots_;
-  const Request& request_;
+  const PlacesRequest& request_;
   const state::Locations& locations_;
   const TableId own_;
   std::vector<Claim> linked_;  // where they are on the caller's host
 };
 
 absl::StatusOr<std::string> ProposeLocation(const Dependencies& d,
-                                            const Request& request,
+                                            const PlacesRequest& request,
                                             const state::State& state) {
   SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.new_table(), "new_table"));
   const std::string parent =
@@ -88,7 +91,7 @@ absl::StatusOr<std::string> ProposeLocation(const Dependencies& d,
 }
 
 absl::Status CheckPlaces(const Dependencies& d,
-                         const Request& request,
+                         const PlacesRequest& request,
                          Context& context,
                          v1::CheckPlacesResponse* response) {
   const state::State& state = context.state;
@@ -97,14 +100,14 @@ absl::Status CheckPlaces(const Dependencies& d,
                           ProposeLocation(d, request, state));
   }
   if (request.places().empty()) return absl::OkStatus();
-  SKEP_RETURN_IF_ERROR(wire::CheckCount("use", request.use(), 1, Request::Use_MAX));
+  SKEP_RETURN_IF_ERROR(wire::CheckCount("use", request.use(), 1, PlacesRequest::Use_MAX));
   const TableRow* own = nullptr;
   if (request.has_own_table()) {
     SKEP_ASSIGN_OR_RETURN(const TableName name, wire::FromProto(request.own_table(), "own_table"));
     own = state.catalog().FindTable(name);
   }
   const PlaceJudge judge(d, request, state, own != nullptr ? own->id : TableId());
-  for (const Request::Place& place : request.places()) {
+  for (const PlacesRequest::Place& place : request.places()) {
     state::Verdict verdict = judge.Judge(place.location());
     if (verdict.refusal.empty() && !place.real().empty()) verdict = judge.Judge(place.real());
     v1::CheckPlacesResponse::Verdict& answer = *response->add_verdicts();
@@ -113,7 +116,7 @@ absl::Status CheckPlaces(const Dependencies& d,
       answer.add_readers(reader.table.empty() ? "another table" : reader.ToString());
   }
   if (!request.links().empty() ||
-      std::ranges::none_of(request.places(), IsLocal, &Request::Place::location))
+      std::ranges::none_of(request.places(), IsLocal, &PlacesRequest::Place::location))
     return absl::OkStatus();
   for (const Claim& claim : state.locations().ClaimsIf(IsLocal)) {
     if (IsKnown(request, claim)) response->add_local_locations(claim.directory);

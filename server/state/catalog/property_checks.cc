@@ -77,10 +77,10 @@ absl::Status CheckMayBeSet(const TableRow& table, const TableRow& changed, const
   return CheckExternalStays(table, set);
 }
 
-absl::Status CheckWriter(const TableRow& table,
-                         const Properties& set,
-                         const std::vector<std::string>& unset,
-                         PropertyWriter by) {
+absl::Status CheckWriterOfKey(const TableRow& table,
+                              const Properties& set,
+                              const std::vector<std::string>& unset,
+                              PropertyWriter by) {
   for (const auto& [key, value] : set)
     SKEP_RETURN_IF_ERROR(CheckPropertyWriter(table, key, &value, by));
   for (const std::string& key : unset)
@@ -148,7 +148,7 @@ absl::StatusOr<TableRow> WithProperties(const TableRow& table,
   for (const auto& [key, value] : set) changed.properties.erase(HeldPropertyName(key));
   if (changed.properties == table.properties) return table;
   SKEP_RETURN_IF_ERROR(CheckMayBeSet(table, changed, set));
-  SKEP_RETURN_IF_ERROR(CheckWriter(table, set, unset, by));
+  SKEP_RETURN_IF_ERROR(CheckWriterOfKey(table, set, unset, by));
   if (!IsTransactional(table.kind)) return changed;
   SKEP_RETURN_IF_ERROR(CheckManaged(table.name, changed.properties));
   SKEP_RETURN_IF_ERROR(CheckPropertyValues(set));

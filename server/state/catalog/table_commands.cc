@@ -34,7 +34,7 @@ void AddSchema(Fingerprint& print, const TableSchema& schema) {
   for (const std::string& column : schema.bucketing.columns) print.Add(column);
 }
 
-int64_t FingerprintOf(const CreateTable& c) {
+int64_t TableFingerprint(const CreateTable& c) {
   Fingerprint print;
   print.Add(c.name.ToString()).Add(int64_t{c.external}).Add(static_cast<int64_t>(c.format));
   AddSchema(print, c.schema);
@@ -173,7 +173,7 @@ absl::StatusOr<const TableRow*> State::Impl::ResolveAsOf(const TxnFacts& txn,
 
 absl::StatusOr<TableInfo> Catalog::Create(const CreateTable& command, Now now, Unit& unit) {
   Impl& s = *impl_;
-  const int64_t fingerprint = FingerprintOf(command);
+  const int64_t fingerprint = TableFingerprint(command);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
                         s.requests.Find(command.request, RequestKind::kCreateTable, fingerprint));
   if (known != nullptr) return s.CreatedBefore(*known, command.name);

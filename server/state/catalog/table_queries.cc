@@ -21,7 +21,7 @@ struct AsOf {
   const OpenTxn* txn = nullptr;  // none: now
 };
 
-absl::StatusOr<AsOf> Resolve(
+absl::StatusOr<AsOf> ResolveVersion(
     State::Impl& s, const TableName& name, TxnId txn, Now now, Unit& unit) {
   if (txn.is_none()) {
     const TableRow* table = s.registry.Find(name);
@@ -112,7 +112,7 @@ absl::StatusOr<TableInfo> Catalog::GetTable(const TableName& name) const {
 }
 
 absl::StatusOr<TableInfo> Catalog::GetTable(const TableName& name, TxnId txn, Now now, Unit& unit) {
-  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
+  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, ResolveVersion(*impl_, name, txn, now, unit));
   return impl_->InfoOf(*as_of.table);
 }
 
@@ -181,7 +181,7 @@ absl::StatusOr<std::vector<std::string>> Catalog::Partitions(const TableName& na
                                                              int64_t limit,
                                                              Now now,
                                                              Unit& unit) {
-  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, Resolve(*impl_, name, txn, now, unit));
+  SKEP_ASSIGN_OR_RETURN(const AsOf as_of, ResolveVersion(*impl_, name, txn, now, unit));
   return PartitionsAsOf(*impl_, as_of, after, limit);
 }
 

@@ -59,7 +59,7 @@ const CompactionRow* FirstClaimable(State::Impl& s,
   return nullptr;
 }
 
-int64_t BudgetOf(const State::Impl& s, const CompactionRow& row) {
+int64_t BudgetOfRequest(const State::Impl& s, const CompactionRow& row) {
   return CanWait(row) ? s.options.pools->BudgetOf(row.pool) : 0;
 }
 
@@ -164,7 +164,7 @@ absl::StatusOr<std::optional<ClaimedCompaction>> Compactions::Claim(const ClaimC
   row.txn = open.row.id;
   row.start_time = now.wall;
   s.queue.Save(row, unit);
-  return ClaimedCompaction{.row = row, .table = *table, .budget = BudgetOf(s, row)};
+  return ClaimedCompaction{.row = row, .table = *table, .budget = BudgetOfRequest(s, row)};
 }
 
 absl::StatusOr<CompactionRow> State::Impl::Claimed(CompactionId id,
@@ -201,7 +201,7 @@ absl::StatusOr<ClaimedCompaction> Compactions::ClaimView(CompactionId id,
   view.txns = {txn.row.snapshot_seq, s.txns.At(txn.row.snapshot_seq), row.txn};
   view.table = WithOverrides(table, row.properties);
   view.naming = NamingOf(table, s.options);
-  view.budget = BudgetOf(s, row);
+  view.budget = BudgetOfRequest(s, row);
   SKEP_ASSIGN_OR_RETURN(view.files, s.parts.files.RecordOf(table.id, row.partition));
   const WriteId high = std::max(WriteId(view.write_ids.ids.high), view.write_id);
   const bool has_older_reader = HasOlderReader(s, table, txn.row.snapshot_seq, high);

@@ -20,7 +20,7 @@ namespace skep::state {
 
 namespace {
 
-int64_t FingerprintOf(const EnqueueCompaction& c, const std::string& partition) {
+int64_t CompactionFingerprint(const EnqueueCompaction& c, const std::string& partition) {
   Fingerprint fingerprint;
   fingerprint.Add(c.table.ToString())
       .Add(partition)
@@ -66,7 +66,7 @@ absl::StatusOr<EnqueuedCompaction> Compactions::Enqueue(const EnqueueCompaction&
   if (table == nullptr) return NoSuchTable(command.table);
   SKEP_ASSIGN_OR_RETURN(const std::string spelled, CanonicalPartition(*table, command.partition));
   const std::string partition = s.registry.DirectoryOf(table->id, spelled);
-  const int64_t fingerprint = FingerprintOf(command, partition);
+  const int64_t fingerprint = CompactionFingerprint(command, partition);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
                         s.requests.Find(command.request, RequestKind::kEnqueue, fingerprint));
   if (known != nullptr) {

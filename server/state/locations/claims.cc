@@ -61,7 +61,7 @@ Answer AnswerFor(Claim::Kind kind, PlaceUse use, Position position) {
   return allow_if(position == Position::kUnread);
 }
 
-std::string Describe(const Claim& claim) {
+std::string ClaimText(const Claim& claim) {
   if (claim.kind == Claim::Kind::kRoot)
     return Printable(claim.directory) +
            ", where the server has a warehouse root, its store or its backups";
@@ -108,7 +108,7 @@ Verdict JudgeUse(std::span<const Claim> claims, const Place& place, PlaceUse use
         (use == PlaceUse::kRemove && IsInTrash("/" + place.Below(claim.directory).value_or(""))))
       continue;
     const Answer answer = AnswerFor(claim.kind, use, *position);
-    if (answer == Answer::kRefuse) return {shown + " overlaps " + Describe(claim)};
+    if (answer == Answer::kRefuse) return {shown + " overlaps " + ClaimText(claim)};
     if (answer == Answer::kWarn && std::ranges::count(verdict.readers, claim.table) == 0)
       verdict.readers.push_back(claim.table);
   }

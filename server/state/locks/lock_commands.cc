@@ -18,7 +18,7 @@ namespace skep::state {
 
 namespace {
 
-int64_t FingerprintOf(const AcquireLocks& c) {
+int64_t LockFingerprint(const AcquireLocks& c) {
   Fingerprint print;
   print.Add(c.txn.value()).Add(int64_t{c.wait}).Add(c.user).Add(c.host).Add(c.agent);
   for (const LockComponent& component : c.components) {
@@ -187,7 +187,7 @@ absl::StatusOr<LockAnswer> State::Lock(const AcquireLocks& command, Now now, Uni
   if (!command.txn.is_none()) {
     SKEP_ASSIGN_OR_RETURN(txn, s.Use(command.txn, now, unit));
   }
-  const int64_t fingerprint = FingerprintOf(command);
+  const int64_t fingerprint = LockFingerprint(command);
   SKEP_ASSIGN_OR_RETURN(const RequestRow* known,
                         s.requests.Find(command.request, RequestKind::kLock, fingerprint));
   if (known != nullptr) return CheckLock(LockId(known->first_id), now, unit);

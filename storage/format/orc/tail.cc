@@ -23,14 +23,13 @@ namespace skep::orc {
 
 namespace {
 
-constexpr std::string_view kMagic = "ORC";
 constexpr uint64_t kTailGuess = 16 << 10;
 constexpr uint64_t kDefaultBlock = 256 << 10;
 constexpr uint64_t kMaxBlock = 1 << 23;
 constexpr uint64_t kMaxSection = std::numeric_limits<int32_t>::max();
 constexpr uint64_t kMaxStripeRows = std::numeric_limits<int32_t>::max();
 // What may be made of a footer beside what its length in the file is good for.
-constexpr size_t kLeastMemory = 16 << 20;
+constexpr size_t kLeastTailMemory = 16 << 20;
 // However well it is compressed, a column takes some bytes of the footer; so many are had for none.
 constexpr uint64_t kColumnsForNothing = 1024;
 
@@ -217,7 +216,7 @@ absl::StatusOr<proto::Footer> ParseFooter(std::string_view section, const Tail& 
   SKEP_ASSIGN_OR_RETURN(
       const std::string bytes,
       DecodeSection(tail.compression, tail.block_size, section, DecodedLimit(section.size())));
-  const size_t memory = kLeastMemory + MemoryFor(section.size());
+  const size_t memory = kLeastTailMemory + MemoryFor(section.size());
   return ParseWithin<proto::Footer>(bytes, memory);
 }
 

@@ -19,6 +19,9 @@
 
 namespace skep::orc {
 
+inline constexpr std::string_view kMagic = "ORC";
+inline constexpr size_t kChunkHeaderBytes = 3;  // see encoding/chunks.h
+
 enum class Compression { kNone = 0, kZlib = 1, kSnappy = 2, kLzo = 3, kLz4 = 4, kZstd = 5 };
 std::string_view CompressionName(Compression compression);
 absl::StatusOr<Compression> ParseCompression(

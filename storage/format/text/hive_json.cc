@@ -97,7 +97,7 @@ bool AppendAsText(const JsonValue& value, ColumnBuilder& out) {
   return kind == TypeKind::kTimestamp || kind == TypeKind::kDecimal;
 }
 
-bool AppendLeaf(const JsonValue& value, ColumnBuilder& out) {
+bool AppendJsonLeaf(const JsonValue& value, ColumnBuilder& out) {
   if (value.is_nested() && out.type().kind != TypeKind::kString) return false;
   switch (out.type().kind) {
     case TypeKind::kBoolean:
@@ -164,7 +164,7 @@ absl::Status AppendHiveJson(const JsonValue* value, ColumnBuilder& out) {
     return absl::OkStatus();
   }
   if (IsPrimitive(type))
-    return AppendLeaf(*value, out) ? absl::OkStatus() : NotOfJsonType(*value, type);
+    return AppendJsonLeaf(*value, out) ? absl::OkStatus() : NotOfJsonType(*value, type);
   if (value->kind != (type.kind == TypeKind::kList ? ValueKind::kArray : ValueKind::kObject))
     return NotOfJsonType(*value, type);
   const bool is_struct = type.kind == TypeKind::kStruct;
@@ -173,7 +173,7 @@ absl::Status AppendHiveJson(const JsonValue* value, ColumnBuilder& out) {
        is_struct ? MatchMembers(*value, type.field_names) : DistinctChildren(*value)) {
     if (type.kind == TypeKind::kMap) {
       const JsonValue key{.kind = ValueKind::kString, .text = child->key};
-      if (!AppendLeaf(key, out.child(0)) || out.child(0).has_nulls())
+      if (!AppendJsonLeaf(key, out.child(0)) || out.child(0).has_nulls())
         return NotOfJsonType(key, type.children[0]);
     }
     SKEP_RETURN_IF_ERROR(

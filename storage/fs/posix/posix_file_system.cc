@@ -27,11 +27,11 @@ namespace skep::fs {
 namespace {
 
 // Every path goes through one of these three. `confinement` may be null.
-absl::StatusOr<UniqueFd> OpenPath(Confinement* confinement,
-                                  const std::string& path,
-                                  int flags,
-                                  std::string_view doing,
-                                  Access access) {
+absl::StatusOr<UniqueFd> OpenConfined(Confinement* confinement,
+                                      const std::string& path,
+                                      int flags,
+                                      std::string_view doing,
+                                      Access access) {
   if (confinement != nullptr) return confinement->Open(path, flags, doing, access);
   UniqueFd fd(RetryOnEintr([&] { return ::open(path.c_str(), flags | O_CLOEXEC); }));
   if (!fd.is_open()) return PosixError(errno, doing, path, access);
@@ -72,8 +72,8 @@ struct FreeDeleter {
 }  // namespace
 
 absl::StatusOr<std::vector<DirEntry>> PosixFileSystem::List(const std::string& dir) {
-  SKEP_ASSIGN_OR_RETURN(UniqueFd fd,
-                        OpenPath(confinement_, dir, O_RDONLY | O_DIRECTORY, "list", Access::kRead));
+  SKEP_ASSIGN_OR_RETURN(
+      UniqueFd fd, OpenConfined(confinement_, dir, O_RDONLY | O_DIRECTORY, "list", Access::kRead));
   return ListOpenDirectory(std::move(fd), dir);
 }
 
@@ -92,8 +92,8 @@ absl::StatusOr<FileInfo> PosixFileSystem::Stat(const std::string& path) {
 absl::StatusOr<std::unique_ptr<RandomAccessFile>> PosixFileSystem::OpenForRead(
     const std::string& path) {
   // O_NONBLOCK: opening a pipe without a writer would wait for ever.
-  SKEP_ASSIGN_OR_RETURN(UniqueFd fd,
-                        OpenPath(confinement_, path, O_RDONLY | O_NONBLOCK, "open", Access::kRead));
+  SKEP_ASSIGN_OR_RETURN(
+      UniqueFd fd, OpenConfined(confinement_, path, O_RDONLY | O_NONBLOCK, "open", Access::kRead));
   return OpenPosixFileForRead(std::move(fd), path);
 }
 
@@ -160,7 +160,7 @@ absl::Status PosixFileSystem::RemoveEmptyDirectory(const std::string& dir) {
 absl::Status PosixFileSystem::SyncDirectory(const std::string& dir) {
   SKEP_ASSIGN_OR_RETURN(
       const UniqueFd fd,
-      OpenPath(confinement_, dir, O_RDONLY | O_DIRECTORY, "sync directory", Access::kWrite));
+      OpenConfined(confinement_, dir, O_RDONLY | O_DIRECTORY, "sync directory", Access::kWrite));
   if (SyncOrPostpone(fd.get(), dir) == 0) return absl::OkStatus();
   // Some network and FUSE filesystems have nothing to sync in a directory: their server does it.
   if (errno == EINVAL || errno == EOPNOTSUPP) return absl::OkStatus();
@@ -181,7 +181,7 @@ absl::Status PosixFileSystem::SetPermissions(const std::string& path, const Perm
   constexpr std::string_view kDoing = "change the permissions of";
   SKEP_ASSIGN_OR_RETURN(
       const UniqueFd fd,
-      OpenPath(confinement_, path, O_RDONLY | O_NONBLOCK, kDoing, Access::kWrite));
+      OpenConfined(confinement_, path, O_RDONLY | O_NONBLOCK, kDoing, Access::kWrite));
   const int error = ApplyPermissions(fd, wanted);
   return error == 0 ? absl::OkStatus() : PosixError(error, kDoing, path, Access::kWrite);
 }

@@ -16,7 +16,7 @@
 namespace skep::meta {
 namespace {
 
-constexpr std::string_view kMagic{"SKEPLOG\0", 8};
+constexpr std::string_view kSegmentMagic{"SKEPLOG\0", 8};
 constexpr size_t kCrcAt = 60;
 
 absl::Status Damaged(const std::string& path, int64_t offset, std::string_view what) {
@@ -70,7 +70,7 @@ bool LooksBegun(std::string_view rest, uint64_t salt, CommitSeq last) {
 
 std::string EncodeSegmentHeader(const SegmentHeader& header) {
   std::string bytes(kSegmentHeaderSize, '\0');
-  bytes.replace(0, kMagic.size(), kMagic);
+  bytes.replace(0, kSegmentMagic.size(), kSegmentMagic);
   PutNumber(bytes, 8, kLogFormat);
   PutNumber(bytes, 12, header.schema);
   PutNumber(bytes, 16, header.store_id);
@@ -84,7 +84,7 @@ std::string EncodeSegmentHeader(const SegmentHeader& header) {
 }
 
 absl::StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const std::string& path) {
-  if (bytes.size() < kSegmentHeaderSize || !bytes.starts_with(kMagic)) {
+  if (bytes.size() < kSegmentHeaderSize || !bytes.starts_with(kSegmentMagic)) {
     return Damaged(path, 0, "no log header");
   }
   if (GetNumber<uint32_t>(bytes, kCrcAt) != Crc32c(bytes.substr(0, kCrcAt))) {

@@ -96,7 +96,7 @@ std::string AllowedOf(const Known& known) {
   return fmt::format("a whole number from {} to {}", known.range->first, known.range->second);
 }
 
-absl::Status Check(const Known& known, const std::string& value) {
+absl::Status CheckKnownValue(const Known& known, const std::string& value) {
   const std::string_view trimmed = TrimBlanks(value);
   if (trimmed.empty() || IsAllowed(known, trimmed)) return absl::OkStatus();
   return WrongPropertyValue(known.name, value, AllowedOf(known));
@@ -117,7 +117,7 @@ absl::Status CheckPropertyValues(const Properties& properties) {
   for (const auto& [name, value] : properties) {
     for (const Known& known : kKnown) {
       if (!AsciiEqualsIgnoreCase(name, known.name)) continue;
-      const absl::Status status = Check(known, value);
+      const absl::Status status = CheckKnownValue(known, value);
       if (!status.ok()) return status;
     }
   }

@@ -16,7 +16,7 @@ namespace {
 
 using Bound = Figure::Bound;
 
-double P(const Measured& run, double fraction) {
+double CallPercentile(const Measured& run, double fraction) {
   return static_cast<double>(run.load.latency.Percentile(fraction)) / 1000;
 }
 
@@ -54,9 +54,9 @@ std::string Note(const Measured& real, const Measured& echo, double sync_us) {
       echo.load.rate(),
       real.cpu_us,
       echo.cpu_us,
-      P(real, 0.5),
-      P(real, 0.99),
-      P(echo, 0.99),
+      CallPercentile(real, 0.5),
+      CallPercentile(real, 0.99),
+      CallPercentile(echo, 0.99),
       sync_us);
 }
 
@@ -119,7 +119,7 @@ std::vector<Figure> CallFigures(const Places& places, const Effort& effort) {
                  figure.values.push_back(run.load.rate() / bare.load.rate());
                  figure.note = Note(run, bare, sync_us);
                  if (rate.in_flight == 64 && !rate.allocate && !rate.tcp) {
-                   p99.values.push_back(P(run, 0.99) / P(bare, 0.99));
+                   p99.values.push_back(CallPercentile(run, 0.99) / CallPercentile(bare, 0.99));
                    p99.note = figure.note;
                  }
                });
@@ -130,16 +130,19 @@ std::vector<Figure> CallFigures(const Places& places, const Effort& effort) {
   Figure p50{"p50 at 1 in flight ÷ (echo + sync)", Bound::kAtMost, 1.6, 1.25};
   Cycles one(false);
   Cycles bare_one(false);
-  pairs.Each(one.Calls(),
-             bare_one.Calls(),
-             false,
-             1,
-             std::min<int64_t>(effort.calls, 3000),
-             [&](const Measured& run, const Measured& bare) {
-               p50.values.push_back(P(run, 0.5) / (P(bare, 0.5) + sync_us));
-               p50.note = fmt::format(
-                   "{:.0f} µs against {:.0f} + {:.0f} µs", P(run, 0.5), P(bare, 0.5), sync_us);
-             });
+  pairs.Each(
+      one.Calls(),
+      bare_one.Calls(),
+      false,
+      1,
+      std::min<int64_t>(effort.calls, 3000),
+      [&](const Measured& run, const Measured& bare) {
+        p50.values.push_back(CallPercentile(run, 0.5) / (CallPercentile(bare, 0.5) + sync_us));
+        p50.note = fmt::format("{:.0f} µs against {:.0f} + {:.0f} µs",
+                               CallPercentile(run, 0.5),
+                               CallPercentile(bare, 0.5),
+                               sync_us);
+      });
   figures.push_back(std::move(p50));
 
   v1::GetTransactionRequest get;

@@ -21,7 +21,7 @@ struct Past {
   int64_t open = 0;
 };
 
-void Must(const absl::Status& status, const char* what) {
+void MustSucceed(const absl::Status& status, const char* what) {
   if (status.ok()) return;
   std::fprintf(stderr, "%s: %s\n", what, std::string(status.message()).c_str());
   std::exit(1);
@@ -38,7 +38,7 @@ class Writer {
   void Flush() {
     counters_.seq = counters_.seq.Next();
     unit_.push_back(Put<CounterRow>{counters_});
-    Must(store_.Append(unit_), "write the past");
+    MustSucceed(store_.Append(unit_), "write the past");
     unit_.clear();
   }
   CounterRow& counters() { return counters_; }
@@ -58,8 +58,8 @@ void MakePast(const Places& places, const std::string& name, const Past& past) {
   options.tables.path = home + "/skep.db";
   absl::StatusOr<std::unique_ptr<meta::MetaStore>> store =
       meta::OpenStore(options);
-  Must(store.status(), "open a store");
-  Must((*store)->Load().status(), "load a store");
+  MustSucceed(store.status(), "open a store");
+  MustSucceed((*store)->Load().status(), "load a store");
   Writer writer(**store);
   writer.counters().next_txn = TxnId(past.ended + past.open + 1);
   writer.counters().next_table = TableId(past.tables + 1);
@@ -98,7 +98,7 @@ int64_t BytesOf(const Places& places, const std::string& name) {
       std::filesystem::file_size(places.dir + "/" + name + "/skep.db", error));
 }
 
-double CpuOf(Bed& bed, Cycles& cycles, int64_t calls) {
+double CpuOfCycles(Bed& bed, Cycles& cycles, int64_t calls) {
   return Measure(bed.server(), bed.load(), cycles.Calls(), calls, 64).cpu_us;
 }
 
@@ -119,9 +119,9 @@ std::vector<Figure> VersionFigures(const Places& places, const Effort& effort) {
   const auto bed = Bed::Daemon(places, "versions");
   bed->MakeTables();
   Cycles commits(true);
-  CpuOf(*bed, commits, effort.calls);  // until its buffers have their size
+  CpuOfCycles(*bed, commits, effort.calls);  // until its buffers have their size
   const int64_t before = bed->server().ResidentKilobytes();
-  CpuOf(*bed, commits, kCallsPerCommit * versions);
+  CpuOfCycles(*bed, commits, kCallsPerCommit * versions);
   Figure memory{"MiB per million retained versions", Bound::kAtMost, 100, 100};
   memory.values.push_back(static_cast<double>(bed->server().ResidentKilobytes() - before) / 1024 *
                           1e6 / static_cast<double>(versions));
@@ -149,8 +149,8 @@ std::vector<Figure> HistoryFigures(const Places& places, const Effort& effort) {
   Cycles in_life(false);
   Cycles in_fresh(false);
   for (int round = -1; round < effort.rounds; ++round) {
-    const double little = CpuOf(*fresh, in_fresh, effort.calls);
-    const double much = CpuOf(*life, in_life, effort.calls);
+    const double little = CpuOfCycles(*fresh, in_fresh, effort.calls);
+    const double much = CpuOfCycles(*life, in_life, effort.calls);
     if (round < 0) continue;
     flat.values.push_back(much / little);
     flat.note = fmt::format("{:.1f} of {:.1f} µs", much, little);

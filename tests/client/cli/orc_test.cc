@@ -61,7 +61,7 @@ void Damage(const std::string& path, uint64_t at, uint64_t count) {
   ASSERT_TRUE(file.good());
 }
 
-std::vector<Json> Lines(const std::string& text) {
+std::vector<Json> JsonLines(const std::string& text) {
   std::vector<Json> lines;
   std::istringstream in(text);
   for (std::string line; std::getline(in, line);) lines.push_back(Json::parse(line));
@@ -153,9 +153,9 @@ TEST(Orc, PrintsRowsAsTheyStandInTheFile) {
   ASSERT_EQ(world.Run({"orc", path, "--rows", "--columns", "NAME", "--from", "1", "--limit", "1"}),
             kDone)
       << world.err;
-  ASSERT_EQ(Lines(world.out).size(), 1u);
-  EXPECT_EQ(Lines(world.out)[0]["position"], 1);
-  EXPECT_EQ(Lines(world.out)[0]["row"], Json({{"name", "bob"}}));
+  ASSERT_EQ(JsonLines(world.out).size(), 1u);
+  EXPECT_EQ(JsonLines(world.out)[0]["position"], 1);
+  EXPECT_EQ(JsonLines(world.out)[0]["row"], Json({{"name", "bob"}}));
   ASSERT_EQ(world.Run({"orc", path, "--rows", "--json"}), kDone) << world.err;
   EXPECT_EQ(Json::parse(world.out).size(), 3u);
   EXPECT_EQ(world.Run({"orc", path, "--rows", "--columns", "nome"}), kFailed);
@@ -177,7 +177,7 @@ TEST(Orc, ReadsAsMuchOfAFileAsItIsTold) {
   ASSERT_EQ(world.Run({"orc", path, "--length", length}), kDone) << world.err;
   EXPECT_THAT(world.out, HasSubstr("the first " + length + " bytes"));
   ASSERT_EQ(world.Run({"orc", path, "--rows", "--length", length}), kDone) << world.err;
-  EXPECT_EQ(Lines(world.out).size(), 3u);
+  EXPECT_EQ(JsonLines(world.out).size(), 3u);
 
   const int flushed = std::stoi(length);
   std::ofstream(path + "_flush_length")
@@ -185,7 +185,7 @@ TEST(Orc, ReadsAsMuchOfAFileAsItIsTold) {
   ASSERT_EQ(world.Run({"orc", path}), kDone) << world.err;
   EXPECT_THAT(world.out, HasSubstr("the first " + length + " bytes"));
   ASSERT_EQ(world.Run({"orc", path, "--rows", "--from", "0"}), kDone) << world.err;
-  EXPECT_EQ(Lines(world.out).size(), 3u);
+  EXPECT_EQ(JsonLines(world.out).size(), 3u);
 }
 
 TEST(Orc, ShowsADamagedFileAsFarAsItCanBeRead) {
@@ -237,8 +237,8 @@ TEST(Orc, PrintsTheRowsBeforeDamage) {
   Damage(path, second.offset + second.index_length, second.data_length);
   ToolWorld world;
   EXPECT_EQ(world.Run({"orc", path, "--rows"}), kFailed);
-  ASSERT_EQ(Lines(world.out).size(), 2u);
-  EXPECT_EQ(Lines(world.out)[1]["row"]["name"], "bob");
+  ASSERT_EQ(JsonLines(world.out).size(), 2u);
+  EXPECT_EQ(JsonLines(world.out)[1]["row"]["name"], "bob");
   EXPECT_THAT(world.err, HasSubstr(path));
   EXPECT_EQ(world.Run({"orc", path, "--rows", "--json"}), kFailed);
   EXPECT_EQ(Json::parse(world.out).size(), 2u);

@@ -16,19 +16,19 @@ using testing::IsOkAndHolds;
 using ::testing::Not;
 using testing::StatusIs;
 
-const TableName kOrders{"sales", "orders"};
+const TableName kBeginOrders{"sales", "orders"};
 
 BeginOptions AllOfOrders(LockMode mode, milliseconds wait = seconds(20)) {
   BeginOptions options;
   options.lease = seconds(6);
   options.locks = {{"sales", "orders", "", mode}};
   options.lock_options.wait = wait;
-  options.reads = {kOrders};
-  options.writes = {kOrders};
+  options.reads = {kBeginOrders};
+  options.writes = {kBeginOrders};
   return options;
 }
 
-int64_t OpenTxns(StreamWorld& world) {
+int64_t CountOpenTxns(StreamWorld& world) {
   return world.server->core->state().Summary({world.clock.Now(), world.clock.MonoNow()}).open_txns;
 }
 
@@ -42,10 +42,11 @@ class BeginWithLocks : public ::testing::Test {
     EXPECT_THAT((*holder)->Lock({{"sales", "orders", "", LockMode::kExclusive}}), IsOk());
     world_.executor.PostAt(world_.clock.MonoNow() + time, [this, id = (*holder)->id()] {
       world_.server->OnState([&](state::State& state, state::Now now, state::Unit& unit) {
-        EXPECT_THAT(state.Allocate({kOrders, {id}}, now, unit), IsOk());
+        EXPECT_THAT(state.Allocate({kBeginOrders, {id}}, now, unit), IsOk());
       });
       world_.server->OnState([&](state::State& state, state::Now now, state::Unit& unit) {
-        EXPECT_THAT(state.Commit({id, {{kOrders, {{"", WriteOp::kUpdate}}}}}, now, unit), IsOk());
+        EXPECT_THAT(state.Commit({id, {{kBeginOrders, {{"", WriteOp::kUpdate}}}}}, now, unit),
+                    IsOk());
       });
     });
     return *std::move(holder);
@@ -56,7 +57,7 @@ class BeginWithLocks : public ::testing::Test {
                                              ? session_->impl().stream()->counts()
                                              : SessionStream::Counts();
     const int64_t unary = world_.unary_calls;
-    const auto list = txn.core()->GetValidWriteIds(kOrders);
+    const auto list = txn.core()->GetValidWriteIds(kBeginOrders);
     ASSERT_THAT(list, IsOk());
     EXPECT_THAT(list->own, ::testing::ElementsAre(write_id));
     EXPECT_THAT(txn.core()->GetTxnSnapshot(), IsOk());
@@ -88,7 +89,7 @@ TEST_F(BeginWithLocks, R23ThatWaitedSeesWhomItWaitedFor) {
   auto txn = session_->Begin(AllOfOrders(LockMode::kExclWrite));
   ASSERT_THAT(txn, IsOk()) << "its lease is 6 s, and it was kept alive while it waited";
   ExpectAll(**txn, 2);
-  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kOrders)->IsValid(WriteId(1)));
+  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kBeginOrders)->IsValid(WriteId(1)));
   world_.executor.RunFor(seconds(30));
   EXPECT_EQ((*txn)->state(), TransactionState::kOpen);
   EXPECT_THAT((*txn)->Commit(), IsOk());
@@ -103,7 +104,7 @@ TEST_F(BeginWithLocks, ThatIsNotGrantedInTimeLeavesNothing) {
     EXPECT_THAT(refused, StatusIs(absl::StatusCode::kDeadlineExceeded));
     EXPECT_THAT(MessageOf(refused), HasSubstr("EXCLUSIVE on sales.orders held by transaction 1"));
     world_.executor.RunFor(seconds(1));
-    EXPECT_EQ(OpenTxns(world_), 1) << "the holder";
+    EXPECT_EQ(CountOpenTxns(world_), 1) << "the holder";
   }
 }
 
@@ -116,7 +117,7 @@ TEST_F(BeginWithLocks, ThatCannotHaveATableOpensNothing) {
     BeginOptions options = AllOfOrders(LockMode::kSharedRead);
     options.reads = {{"sales", "nothing"}};
     EXPECT_THAT(session_->Begin(options), HasReason(ErrorReason::kNoSuchTable));
-    EXPECT_EQ(OpenTxns(world_), 0);
+    EXPECT_EQ(CountOpenTxns(world_), 0);
     EXPECT_EQ(session_->impl().heartbeater().size(), 0u) << "no beat for what is not there";
   }
 }
@@ -130,7 +131,7 @@ TEST_F(BeginWithLocks, GoesStepByStepWithoutAStream) {
   EXPECT_THAT(world_.unary_methods, Contains("AcquireLocks"));
   EXPECT_THAT(world_.unary_methods, Not(Contains("BeginTransaction")));
   ExpectAll(**txn, 2);
-  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kOrders)->IsValid(WriteId(1)))
+  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kBeginOrders)->IsValid(WriteId(1)))
       << "a fresh snapshot was taken (R-3)";
   EXPECT_THAT((*txn)->Commit(), IsOk());
 }
@@ -149,9 +150,9 @@ TEST_F(BeginWithLocks, R26IsNotDoneTwiceWhereTheStreamGivesNoSign) {
       };
       auto txn = session_->Begin(AllOfOrders(LockMode::kSharedWrite));
       ASSERT_THAT(txn, IsOk());
-      EXPECT_EQ(OpenTxns(world_), 1);
+      EXPECT_EQ(CountOpenTxns(world_), 1);
       EXPECT_THAT((*txn)->Commit(), IsOk());
-      EXPECT_EQ(OpenTxns(world_), 0);
+      EXPECT_EQ(CountOpenTxns(world_), 0);
       world_.executor.RunFor(seconds(10));
     }
   }
@@ -165,7 +166,7 @@ TEST_F(BeginWithLocks, ThatLosesItsSessionWhileItWaitsGoesOnStepByStep) {
   auto txn = session_->Begin(AllOfOrders(LockMode::kExclWrite));
   ASSERT_THAT(txn, IsOk());
   EXPECT_THAT(world_.unary_methods, Contains("FenceSession"));
-  EXPECT_EQ(OpenTxns(world_), 1) << "what waited first was ended";
+  EXPECT_EQ(CountOpenTxns(world_), 1) << "what waited first was ended";
   EXPECT_THAT((*txn)->Commit(), IsOk());
 }
 
@@ -234,9 +235,9 @@ TEST_F(BeginWithLocks, R3SeesWhomItWaitedForAlsoOverARestart) {
   world_.executor.PostAt(world_.clock.MonoNow() + seconds(2), [this] { world_.Restart(); });
   auto txn = session_->Begin(AllOfOrders(LockMode::kExclWrite));
   ASSERT_THAT(txn, IsOk());
-  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kOrders)->IsValid(WriteId(1)));
+  EXPECT_TRUE((*txn)->core()->GetValidWriteIds(kBeginOrders)->IsValid(WriteId(1)));
   EXPECT_THAT((*txn)->Commit(), IsOk());
-  EXPECT_EQ(OpenTxns(world_), 0);
+  EXPECT_EQ(CountOpenTxns(world_), 0);
 }
 
 }  // namespace

@@ -13,9 +13,9 @@ using testing::HasReason;
 using testing::IsOk;
 using ::testing::SizeIs;
 
-const TableName kOrders{"sales", "orders"};
+const TableName kListCacheOrders{"sales", "orders"};
 
-v1::WriteIdList Answer(int64_t version, int64_t high, int count) {
+v1::WriteIdList ListAnswer(int64_t version, int64_t high, int count) {
   v1::WriteIdList answer;
   answer.mutable_table()->set_database("sales");
   answer.mutable_table()->set_table("orders");
@@ -36,13 +36,13 @@ TEST(ListCache, FollowsTheListThatItNamedWhateverCameBetween) {
   ListCache cache;
   v1::GetValidWriteIdsRequest request = Question();
   EXPECT_THAT(cache.Name(request), SizeIs(0));
-  ASSERT_THAT(cache.Read(Answer(5, 100, 40), {}), IsOk());
+  ASSERT_THAT(cache.Read(ListAnswer(5, 100, 40), {}), IsOk());
   const ListCache::Named named = cache.Name(request);
   ASSERT_EQ(request.known_size(), 1);
   EXPECT_EQ(request.known(0).table_id(), 3);
   EXPECT_EQ(request.known(0).version(), 5);
-  ASSERT_THAT(cache.Read(Answer(7, 120, 30), {}), IsOk());  // another thread's
-  v1::WriteIdList answer = Answer(6, 110, 0);
+  ASSERT_THAT(cache.Read(ListAnswer(7, 120, 30), {}), IsOk());  // another thread's
+  v1::WriteIdList answer = ListAnswer(6, 110, 0);
   answer.mutable_change()->set_since_version(5);
   answer.mutable_change()->add_closed(40);
   answer.mutable_change()->add_opened(105);
@@ -59,10 +59,10 @@ TEST(ListCache, FollowsTheListThatItNamedWhateverCameBetween) {
 
 TEST(ListCache, RefusesAChangeOfWhatItDidNotName) {
   ListCache cache;
-  ASSERT_THAT(cache.Read(Answer(5, 100, 40), {}), IsOk());
+  ASSERT_THAT(cache.Read(ListAnswer(5, 100, 40), {}), IsOk());
   v1::GetValidWriteIdsRequest request = Question();
   const ListCache::Named named = cache.Name(request);
-  v1::WriteIdList answer = Answer(6, 110, 0);
+  v1::WriteIdList answer = ListAnswer(6, 110, 0);
   answer.mutable_change()->set_since_version(4);
   EXPECT_THAT(cache.Read(answer, named), HasReason(ErrorReason::kInternal));
   answer.mutable_change()->set_since_version(5);
@@ -73,16 +73,16 @@ TEST(ListCache, RefusesAChangeOfWhatItDidNotName) {
 
 TEST(ListCache, KeepsNoShortListsAndNoneWithoutAVersion) {
   ListCache cache;
-  ASSERT_THAT(cache.Read(Answer(5, 100, 3), {}), IsOk());
-  ASSERT_THAT(cache.Read(Answer(0, 100, 40), {}), IsOk());
+  ASSERT_THAT(cache.Read(ListAnswer(5, 100, 3), {}), IsOk());
+  ASSERT_THAT(cache.Read(ListAnswer(0, 100, 40), {}), IsOk());
   v1::GetValidWriteIdsRequest request = Question();
   EXPECT_THAT(cache.Name(request), SizeIs(0));
 }
 
 TEST(ListCache, OfATableThatWasMadeAnewIsAnothers) {
   ListCache cache;
-  ASSERT_THAT(cache.Read(Answer(9, 100, 40), {}), IsOk());
-  v1::WriteIdList other = Answer(8, 60, 30);
+  ASSERT_THAT(cache.Read(ListAnswer(9, 100, 40), {}), IsOk());
+  v1::WriteIdList other = ListAnswer(8, 60, 30);
   other.set_table_id(4);
   ASSERT_THAT(cache.Read(other, {}), IsOk());
   v1::GetValidWriteIdsRequest request = Question();
@@ -102,7 +102,7 @@ TEST(Lists, AreTheSameWhetherWholeOrAsAChange) {
     for (int i = 0; i < 20; ++i) {
       auto writer = session->Begin();
       ASSERT_THAT(writer, IsOk());
-      const auto write = (*writer)->core()->BeginWrite(kOrders, WriteOp::kInsert);
+      const auto write = (*writer)->core()->BeginWrite(kListCacheOrders, WriteOp::kInsert);
       ASSERT_THAT(write, IsOk());
       ASSERT_THAT((*writer)->core()->EndWrite(*write, TransactionCore::Wrote::kNothing), IsOk());
       writers.push_back(*std::move(writer));
@@ -115,11 +115,11 @@ TEST(Lists, AreTheSameWhetherWholeOrAsAChange) {
     v1::GetValidWriteIdsRequest probe = Question();
     changes += static_cast<int64_t>(session->impl().lists().Name(probe).size());
     auto reader = session->Begin();
-    const auto list = (*reader)->core()->GetValidWriteIds(kOrders);
+    const auto list = (*reader)->core()->GetValidWriteIds(kListCacheOrders);
     ASSERT_THAT(list, IsOk());
     auto stranger = world.NewSession();
     auto other = stranger->Begin();
-    const auto whole = (*other)->core()->GetValidWriteIds(kOrders);
+    const auto whole = (*other)->core()->GetValidWriteIds(kListCacheOrders);
     ASSERT_THAT(whole, IsOk());
     EXPECT_EQ(list->ids, whole->ids);
     const auto txns = (*reader)->core()->GetTxnSnapshot();

@@ -16,7 +16,7 @@ using ::testing::IsEmpty;
 using testing::IsOk;
 using testing::StatusIs;
 
-const TableName kOrders{"sales", "orders"};
+const TableName kSessionStreamOrders{"sales", "orders"};
 
 // One transaction that writes a partition, as table writers do.
 absl::Status WriteOne(Session& session, const std::string& partition, TxnId* id = nullptr) {
@@ -24,7 +24,7 @@ absl::Status WriteOne(Session& session, const std::string& partition, TxnId* id 
   if (!txn.ok()) return Annotate(txn.status(), "begin");
   if (id != nullptr) *id = (*txn)->id();
   auto core = (*txn)->core();
-  auto statement = core->BeginWrite(kOrders, WriteOp::kInsert);
+  auto statement = core->BeginWrite(kSessionStreamOrders, WriteOp::kInsert);
   if (!statement.ok()) return Annotate(statement.status(), "begin write");
   absl::Status done = core->DeclarePartitions(*statement, {partition});
   if (!done.ok()) return Annotate(done, "declare");
@@ -38,7 +38,7 @@ int64_t OpenTxns(StreamWorld& world) {
 }
 
 std::vector<std::string> Partitions(StreamWorld& world) {
-  auto found = world.server->core->state().catalog().Partitions(kOrders, "", 100);
+  auto found = world.server->core->state().catalog().Partitions(kSessionStreamOrders, "", 100);
   EXPECT_THAT(found, IsOk());
   return found.ok() ? *found : std::vector<std::string>();
 }

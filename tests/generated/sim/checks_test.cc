@@ -20,7 +20,7 @@ using ::skep::testing::IsOk;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-struct Findings {
+struct ChecksFindings {
   std::vector<std::string> texts;
   Truth::Report Take() {
     return [this](const std::string& text) { texts.push_back(text); };
@@ -130,7 +130,7 @@ TEST(Truth, FindsWhatAStoreMayNotDo) {
   };
   for (const TruthCase& c : cases) {
     SCOPED_TRACE(c.name);
-    Findings found;
+    ChecksFindings found;
     Truth truth(found.Take(), [](TxnId, const TxnOutcome&) {});
     c.play(truth);
     if (c.finding.empty()) {

@@ -14,10 +14,10 @@
 namespace skep::sim {
 namespace {
 
-using Event = Warehouse::Event;
-using Events = std::vector<Event>;
+using ForeignEvent = Warehouse::Event;
+using ForeignEvents = std::vector<ForeignEvent>;
 
-int64_t WriterOf(const Event& event) {
+int64_t WriterOf(const ForeignEvent& event) {
   return (event.deleter.is_none() ? event.row.write_id : event.deleter).value();
 }
 
@@ -37,7 +37,7 @@ class ForeignServer {
     for (const std::string& partition : partitions) {
       dir_ = Warehouse::DirectoryOf(location, partition);
       Rows& rows = table_.partitions[partition];
-      const Events events = WritersDo(rows);
+      const ForeignEvents events = WritersDo(rows);
       const int64_t upto = dice_.Below(4) == 0 ? 0 : dice_.Between(1, table_.highest);
       const bool inputs_gone = upto > 0 && Compact(events, upto);
       for (int64_t id = inputs_gone ? upto + 1 : 1; id <= table_.highest; ++id) {
@@ -48,8 +48,8 @@ class ForeignServer {
   }
 
  private:
-  Events WritersDo(Rows& rows) {
-    Events events;
+  ForeignEvents WritersDo(Rows& rows) {
+    ForeignEvents events;
     for (int64_t id = 1; id <= table_.highest; ++id) {
       const bool aborted = table_.aborted.contains(id);
       if (rows.size() > 1 && dice_.OneIn(2)) {
@@ -66,13 +66,13 @@ class ForeignServer {
   }
 
   // True: what it read is gone.
-  bool Compact(const Events& events, int64_t upto) {
+  bool Compact(const ForeignEvents& events, int64_t upto) {
     const TxnId txn = SomeTxn();
     table_.bound = std::max(table_.bound, txn.value());
     const bool minor = dice_.OneIn(2);
     const int64_t fate = dice_.Below(3);
     table_.ambiguous |= fate != 0;
-    Events merged;
+    ForeignEvents merged;
     if (fate == 2) {
       // It died in the middle: nobody may ever see this.
       table_.orphans.insert(txn.value());
@@ -89,16 +89,16 @@ class ForeignServer {
     return fate == 0;
   }
 
-  Events Merge(const Events& events, int64_t upto, bool minor) const {
+  ForeignEvents Merge(const ForeignEvents& events, int64_t upto, bool minor) const {
     Rows deleted;
-    Events merged;
-    for (const Event& event : events) {
+    ForeignEvents merged;
+    for (const ForeignEvent& event : events) {
       if (WriterOf(event) > upto || table_.aborted.contains(WriterOf(event))) continue;
       if (!event.deleter.is_none()) deleted.insert(event.row);
       if (minor || event.deleter.is_none()) merged.push_back(event);
     }
     if (!minor) {
-      std::erase_if(merged, [&](const Event& event) { return deleted.contains(event.row); });
+      std::erase_if(merged, [&](const ForeignEvent& event) { return deleted.contains(event.row); });
     }
     return merged;
   }
@@ -118,10 +118,10 @@ class ForeignServer {
   }
 
   // The events of writers `first` to `last`.
-  void WriteDeltas(const Events& events, int64_t first, int64_t last, TxnId txn) {
+  void WriteDeltas(const ForeignEvents& events, int64_t first, int64_t last, TxnId txn) {
     for (const acid::DirKind kind : {acid::DirKind::kDeleteDelta, acid::DirKind::kDelta}) {
-      Events some;
-      for (const Event& event : events) {
+      ForeignEvents some;
+      for (const ForeignEvent& event : events) {
         const bool belongs = event.deleter.is_none() == (kind == acid::DirKind::kDelta);
         if (belongs && WriterOf(event) >= first && WriterOf(event) <= last) some.push_back(event);
       }
@@ -132,7 +132,7 @@ class ForeignServer {
     }
   }
 
-  void WriteFile(const std::string& name, const Events& events) {
+  void WriteFile(const std::string& name, const ForeignEvents& events) {
     const std::string path = fmt::format("{}/{}/{}", dir_, name, acid::BucketFileName(0));
     const absl::Status written = WriteOrcEvents(disk_, path, events);
     SKEP_CHECK(written.ok());

@@ -22,7 +22,7 @@ using ::testing::SizeIs;
 
 // ---- who may be compacted by itself (IN-4…IN-12) ----
 
-CompactionRow Row(int64_t id, CompactionState state, Timestamp enqueued = {}) {
+CompactionRow CompactionIn(int64_t id, CompactionState state, Timestamp enqueued = {}) {
   CompactionRow row;
   row.id = CompactionId(id);
   row.state = state;
@@ -38,8 +38,8 @@ struct ObstacleCase {
 };
 
 TEST(FindObstacle, IsNoCompactionWhoseCleaningWasGivenUp) {  // RB-1: it merged
-  std::vector<CompactionRow> rows = {Row(1, CompactionState::kFailed),
-                                     Row(2, CompactionState::kFailed)};
+  std::vector<CompactionRow> rows = {CompactionIn(1, CompactionState::kFailed),
+                                     CompactionIn(2, CompactionState::kFailed)};
   EXPECT_TRUE(FindObstacle({}, "", rows, {}, Timestamp()));
   rows[1].published_seq = CommitSeq(7);
   EXPECT_FALSE(FindObstacle({}, "", rows, {}, Timestamp()));
@@ -66,7 +66,7 @@ TEST(FindObstacle, LooksAtTheObjectsCompactions) {
     SCOPED_TRACE(c.name);
     std::vector<CompactionRow> rows;
     for (const CompactionState state : c.history) {
-      rows.push_back(Row(static_cast<int64_t>(rows.size()) + 1, state));
+      rows.push_back(CompactionIn(static_cast<int64_t>(rows.size()) + 1, state));
     }
     const auto obstacle = FindObstacle(TableRow(), "", rows, {}, Timestamp());
     EXPECT_EQ(obstacle.has_value(), *c.says != '\0');
@@ -79,8 +79,8 @@ TEST(FindObstacle, LooksAtTheObjectsCompactions) {
 TEST(FindObstacle, TriesAgainAfterSevenDays) {  // IN-6
   const Timestamp day(std::chrono::hours(24 * 365));
   const std::vector<CompactionRow> rows = {
-      Row(1, CompactionState::kFailed, day),
-      Row(2, CompactionState::kFailed, day + std::chrono::hours(5))};
+      CompactionIn(1, CompactionState::kFailed, day),
+      CompactionIn(2, CompactionState::kFailed, day + std::chrono::hours(5))};
   const Timestamp until = day + std::chrono::hours(5 + 7 * 24);
   const auto obstacle =
       FindObstacle(TableRow(), "", rows, {}, until - std::chrono::milliseconds(1));
@@ -114,7 +114,7 @@ TEST(FindObstacle, OnlyPausesAfterFailuresWhoseCauseMayHaveEnded) {  // IN-6
   };
   for (const auto& c : cases) {
     SCOPED_TRACE(c.reason);
-    std::vector<CompactionRow> rows(2, Row(1, CompactionState::kFailed));
+    std::vector<CompactionRow> rows(2, CompactionIn(1, CompactionState::kFailed));
     for (CompactionRow& row : rows) {
       row.error_reason = c.reason;
       row.end_time = Timestamp(c.ran);

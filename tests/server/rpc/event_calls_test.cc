@@ -13,16 +13,16 @@ using ::testing::IsEmpty;
 using testing::IsOk;
 
 // A call that watches. The first message has come when it is made.
-class Watch {
+class EventCall {
  public:
-  Watch(v1::EventService::StubInterface& stub, const v1::WatchEventsRequest& request)
+  EventCall(v1::EventService::StubInterface& stub, const v1::WatchEventsRequest& request)
       : reader_(WithDeadline(stub, request)) {
     v1::WatchEventsResponse first;
     begun_ = reader_->Read(&first);
     revision_ = first.revision();
     EXPECT_EQ(first.events_size(), 0);
   }
-  ~Watch() {
+  ~EventCall() {
     context_.TryCancel();
     if (!finished_) reader_->Finish();
   }
@@ -87,7 +87,7 @@ class EventCallsTest : public RpcFixture {
 
 // NTF-2
 TEST_F(EventCallsTest, TellEverythingThatIsCommittedInOrder) {
-  Watch watch(*events_, {});
+  EventCall watch(*events_, {});
   ASSERT_TRUE(watch.begun());
   CreateTable("orders");
   const int64_t txn = Write("orders", v1::WRITE_OPERATION_UPDATE);
@@ -125,13 +125,13 @@ TEST_F(EventCallsTest, TellEverythingThatIsCommittedInOrder) {
 TEST_F(EventCallsTest, GoOnWithoutAGapAfterABreak) {
   v1::Revision seen;
   {
-    Watch watch(*events_, {});
+    EventCall watch(*events_, {});
     OpenTxn();
     watch.Read(1);
     seen = watch.revision();
   }
   const int64_t missed = OpenTxn();
-  Watch again(*events_, After(seen));
+  EventCall again(*events_, After(seen));
   const auto events = again.Read(1);
   EXPECT_EQ(events[0].opened().first_txn_id(), missed);
 }
@@ -142,7 +142,7 @@ TEST_F(EventCallsTest, GoOnOverARestartForWhoHadSeenEverything) {
   v1::Revision lagging;
   v1::Revision seen;
   {
-    Watch watch(*events_, {});
+    EventCall watch(*events_, {});
     lagging = watch.revision();
     ASSERT_THAT(Commit(txn), IsOk());
     watch.Read(1);
@@ -151,14 +151,14 @@ TEST_F(EventCallsTest, GoOnOverARestartForWhoHadSeenEverything) {
     EXPECT_EQ(watch.End().code(), absl::StatusCode::kUnavailable);
   }
   Start();
-  Watch late(*events_, After(lagging));
+  EventCall late(*events_, After(lagging));
   EXPECT_FALSE(late.begun());
   const absl::Status old = late.End();
   EXPECT_THAT(old, HasReason(ErrorReason::kWatchTooOld));
   EXPECT_EQ(old.code(), absl::StatusCode::kOutOfRange);
   EXPECT_EQ(MetadataOf(old)["oldestRevision"], std::to_string(seen.seq()));
 
-  Watch watch(*events_, After(seen));
+  EventCall watch(*events_, After(seen));
   ASSERT_TRUE(watch.begun());
   const int64_t next = OpenTxn();
   EXPECT_EQ(watch.Read(1)[0].opened().first_txn_id(), next);
@@ -171,8 +171,8 @@ TEST_F(EventCallsTest, FilterByTableDatabaseAndKind) {
   v1::WatchEventsRequest database;
   database.add_databases("sales");
   database.add_kinds(v1::EVENT_KIND_COMMITTED);
-  Watch of_table(*events_, table);
-  Watch of_database(*events_, database);
+  EventCall of_table(*events_, table);
+  EventCall of_database(*events_, database);
   CreateTable("orders");
   CreateTable("items");
   Write("items", v1::WRITE_OPERATION_INSERT);
@@ -189,7 +189,7 @@ TEST_F(EventCallsTest, FilterByTableDatabaseAndKind) {
 TEST_F(EventCallsTest, RefuseARevisionOfTheFuture) {
   v1::Revision future;
   future.set_seq(1000);
-  Watch watch(*events_, After(future));
+  EventCall watch(*events_, After(future));
   EXPECT_FALSE(watch.begun());
   EXPECT_THAT(watch.End(), HasReason(ErrorReason::kInvalidRequest));
 }
@@ -199,12 +199,12 @@ TEST_F(EventCallsTest, CutAWatcherThatDoesNotReadAndNobodyElse) {
   event_options_.log.max_events = 20;
   Start();
   CreateTable("orders");
-  Watch slow(*events_, {});
+  EventCall slow(*events_, {});
   ASSERT_TRUE(slow.begun());
   // Far more than what the transport takes from a server for a client that does not read.
   const std::string large(60'000, 'x');
   for (int i = 0; i < 200; ++i) SetProperty("orders", std::to_string(i) + large);
-  Watch good(*events_, {});
+  EventCall good(*events_, {});
   ASSERT_TRUE(good.begun());
   SetProperty("orders", "the end");
   EXPECT_EQ(good.Read(1)[0].properties_changed().set().at("note"), "the end");

@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasReason;
 using testing::StatusIs;
-using Watch = WatcherStream<v1::WatchEventsResponse>;
+using EventStream = WatcherStream<v1::WatchEventsResponse>;
 
 class EventServiceTest : public StreamFixture {
  protected:
@@ -22,12 +22,12 @@ class EventServiceTest : public StreamFixture {
 
   void Serve() { service_ = std::make_unique<EventService>(options_, *core_); }
 
-  std::unique_ptr<Watch> Start(const v1::WatchEventsRequest& request = {}) {
-    auto stream = std::make_unique<Watch>();
+  std::unique_ptr<EventStream> Start(const v1::WatchEventsRequest& request = {}) {
+    auto stream = std::make_unique<EventStream>();
     service_->Message(*stream, request.SerializeAsString());
     return stream;
   }
-  std::unique_ptr<Watch> StartAfter(int64_t seq, int32_t index = 0) {
+  std::unique_ptr<EventStream> StartAfter(int64_t seq, int32_t index = 0) {
     v1::WatchEventsRequest request;
     request.mutable_after()->set_seq(seq);
     request.mutable_after()->set_index(index);
@@ -150,7 +150,7 @@ TEST_F(EventServiceTest, RefusesAFilterThatIsNone) {
   request.clear_tables();
   request.add_databases("a.b");
   EXPECT_THAT(*Start(request)->finished, HasReason(ErrorReason::kInvalidRequest));
-  Watch garbled;
+  EventStream garbled;
   service_->Message(garbled, "\xff\xff");
   EXPECT_THAT(*garbled.finished, HasReason(ErrorReason::kInvalidRequest));
   EXPECT_EQ(service_->watchers(), 0u);

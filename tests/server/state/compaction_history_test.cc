@@ -21,7 +21,8 @@ using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
 using S = CompactionState;
-constexpr CompactionType kMajor = CompactionType::kMajor, kMinor = CompactionType::kMinor;
+using CompactionType::kMajor;
+using CompactionType::kMinor;
 constexpr hours kWeek(24 * 7);
 
 absl::Status FailToClean(Server& server, CompactionId id, Timestamp retry_at = {}) {

@@ -18,7 +18,8 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr CompactionType kMajor = CompactionType::kMajor, kMinor = CompactionType::kMinor;
+using CompactionType::kMajor;
+using CompactionType::kMinor;
 using S = CompactionState;
 
 CompactionRow Row(int64_t id, S state, CompactionType type = kMajor, int64_t high = 5) {

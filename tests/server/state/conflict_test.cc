@@ -125,8 +125,8 @@ TEST(CompleteWriteSet, IsCompleteOrTotal) {  // R-6
 }
 
 // Two transactions that both began before either wrote; the second to commit is `late`.
-struct Pair {
-  explicit Pair(bool partitioned = false) {
+struct ConflictPair {
+  explicit ConflictPair(bool partitioned = false) {
     server.MakeTable("a", partitioned);
     Begin();
   }
@@ -144,7 +144,7 @@ std::vector<TableWrites> Declare(WriteOp op, const std::string& partition = "") 
 }
 
 TEST(Commit, LosesToTheFirstCommitter) {
-  Pair p;
+  ConflictPair p;
   ASSERT_THAT(p.server.Commit(p.early, Declare(kU)), IsOk());
   const auto lost = p.server.Commit(p.late, Declare(kD));
   ASSERT_THAT(lost, HasReason(ErrorReason::kWriteConflict));
@@ -161,7 +161,7 @@ TEST(Commit, LosesToTheFirstCommitter) {
 }
 
 TEST(Commit, OfOverwriteAndInsertConflictsBothWays) {
-  Pair p;
+  ConflictPair p;
   ASSERT_THAT(p.server.Commit(p.early, Declare(kO)), IsOk());
   EXPECT_THAT(p.server.Commit(p.late, Declare(kI)), HasReason(ErrorReason::kWriteConflict));
   p.Begin();
@@ -173,7 +173,7 @@ TEST(Commit, OfOverwriteAndInsertConflictsBothWays) {  // R-5
 }
 
 TEST(Commit, WithoutADeclarationCountsAsAnUpdateOfAllPartitions) {  // R-6, first interleaving
-  Pair p(true);
+  ConflictPair p(true);
   ASSERT_THAT(p.server.Commit(p.early, Declare(kU, "p=1")), IsOk());
   EXPECT_THAT(p.server.Commit(p.late), HasReason(ErrorReason::kWriteConflict));
   p.Begin();
@@ -182,7 +182,7 @@ TEST(Commit, WithoutADeclarationCountsAsAnUpdateOfAllPartitions) {  // R-6, firs
 }
 
 TEST(Commit, HoldsWhatEachStatementDeclared) {  // statement 1 declares p1, statement 2 p2
-  Pair p(true);
+  ConflictPair p(true);
   ASSERT_THAT(p.server.AddPartitions(p.late, T("a"), {"p=1"}), IsOk());
   ASSERT_THAT(p.server.AddPartitions(p.late, T("a"), {"p=2"}), IsOk()) << "a MERGE reports twice";
   ASSERT_THAT(p.server.Commit(p.early, Declare(kU, "p=1")), IsOk());
@@ -190,7 +190,7 @@ TEST(Commit, HoldsWhatEachStatementDeclared) {  // R-6: statement 1 declares p1,
 }
 
 TEST(Commit, TakesThePlaceholderForTheWholeTable) {
-  Pair p(true);
+  ConflictPair p(true);
   LockComponent dynamic = OnTable("a", LockKind::kSharedWrite, kU);
   dynamic.dynamic = true;
   ASSERT_THAT(p.server.Lock(p.late, {dynamic}), IsOk());

@@ -21,22 +21,22 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-struct Note {
+struct ContainerNote {
   TableId table;
   std::string partition;
   int value = 0;
 };
 
-std::vector<std::string> Names(const ByAge<Note>& notes) {
+std::vector<std::string> Names(const ByAge<ContainerNote>& notes) {
   std::vector<std::string> names;
-  for (const Note& note : notes.records()) {
+  for (const ContainerNote& note : notes.records()) {
     names.push_back(note.table.ToString() + "/" + note.partition);
   }
   return names;
 }
 
 TEST(ByAge, TheTouchedOneIsTheYoungest) {
-  ByAge<Note> notes;
+  ByAge<ContainerNote> notes;
   for (const char* partition : {"a", "b", ""}) notes.Touch(TableId(1), partition).value = 7;
   notes.Touch(TableId(2), "a");
   notes.Touch(TableId(1), "a");
@@ -48,7 +48,7 @@ TEST(ByAge, TheTouchedOneIsTheYoungest) {
 }
 
 TEST(ByAge, WhatIsPoppedOrDroppedIsNotFoundAgain) {
-  ByAge<Note> notes;
+  ByAge<ContainerNote> notes;
   const std::string long_name(100, 'x');  // not within the string object itself
   notes.Touch(TableId(1), long_name);
   notes.Touch(TableId(2), "a");
@@ -66,10 +66,10 @@ TEST(ByAge, WhatIsPoppedOrDroppedIsNotFoundAgain) {
 }
 
 TEST(ByAge, TheYoungestComeFirstUntilTheVisitorHasEnough) {
-  ByAge<Note> notes;
+  ByAge<ContainerNote> notes;
   for (const char* partition : {"a", "b", "c"}) notes.Touch(TableId(1), partition);
   std::vector<std::string> seen;
-  notes.FromYoungest([&](const Note& note) {
+  notes.FromYoungest([&](const ContainerNote& note) {
     seen.push_back(note.partition);
     return note.partition != "b";
   });
@@ -189,7 +189,7 @@ TEST(OwnWriteIds, AreOnePerTableInTheOrderOfTables) {
 // What a plain map of rows would hold.
 using PlainComponents = std::map<std::tuple<TableId, std::string, WriteOp>, bool>;
 
-std::vector<ComponentRow> RowsOf(const PlainComponents& plain) {
+std::vector<ComponentRow> ComponentRows(const PlainComponents& plain) {
   std::vector<ComponentRow> rows;
   for (const auto& [key, dynamic] : plain) {
     rows.push_back({TxnId(1), std::get<0>(key), std::get<1>(key), std::get<2>(key), dynamic});
@@ -212,7 +212,7 @@ TEST(Components, DoWhatAPlainMapDoesWhetherFewOrMany) {
           if (dynamic && std::get<0>(key) == table) taken[key] = true;
         }
         std::erase_if(plain, [&](const auto& entry) { return taken.contains(entry.first); });
-        ASSERT_EQ(components.TakeDynamic(TxnId(1), table), RowsOf(taken));
+        ASSERT_EQ(components.TakeDynamic(TxnId(1), table), ComponentRows(taken));
       } else {
         const uint32_t name = random() % names;
         const ComponentRow row{TxnId(1),
@@ -225,7 +225,7 @@ TEST(Components, DoWhatAPlainMapDoesWhetherFewOrMany) {
         if (replaces) it->second = false;
         ASSERT_EQ(components.Add(row), is_new || replaces);
       }
-      ASSERT_EQ(components.Rows(TxnId(1)), RowsOf(plain));
+      ASSERT_EQ(components.Rows(TxnId(1)), ComponentRows(plain));
       ASSERT_EQ(components.empty(), plain.empty());
       for (int64_t id = 1; id <= 4; ++id) {
         const auto at = plain.lower_bound({TableId(id), "", WriteOp::kInsert});

@@ -69,13 +69,13 @@ Cost CostOf(Server& server, F call) {
 }
 
 using Step = std::function<void(State&, Now, Unit&, TxnId)>;
-struct Operation {
+struct MeasuredOperation {
   const char* name;
   Step step;
 };
 
-const std::vector<Operation>& Operations() {
-  static const auto* const kOperations = new std::vector<Operation>{
+const std::vector<MeasuredOperation>& Operations() {
+  static const auto* const kOperations = new std::vector<MeasuredOperation>{
       {"open",
        [](State& s, Now now, Unit& u, TxnId) {
          EXPECT_THAT(s.Open({.user = "ann"}, now, u), IsOk());
@@ -129,7 +129,7 @@ std::vector<Cost> CostsAfter(int rounds, bool restart, size_t* rows) {
   *rows = RowsOf(server.stored());
   const TxnId txn = server.Open();
   std::vector<Cost> costs;
-  for (const Operation& operation : Operations()) {
+  for (const MeasuredOperation& operation : Operations()) {
     SCOPED_TRACE(operation.name);
     costs.push_back(
         CostOf(server, [&](State& s, Now now, Unit& u) { operation.step(s, now, u, txn); }));
@@ -181,7 +181,7 @@ TEST(Costs, DoNotGrowWithWhatOthersHold) {
     const TxnId txn = server.Open();
     std::vector<Cost> found;
     for (const char* name : {"lock", "allocate", "commit"}) {
-      for (const Operation& operation : Operations()) {
+      for (const MeasuredOperation& operation : Operations()) {
         if (std::string(name) != operation.name) continue;
         found.push_back(
             CostOf(server, [&](State& s, Now now, Unit& u) { operation.step(s, now, u, txn); }));

@@ -17,7 +17,7 @@ struct Asked {
   ListVersion version;
 };
 
-Asked Ask(Server& server, TxnId txn, TableId table, CommitSeq known = {}) {
+Asked AskForList(Server& server, TxnId txn, TableId table, CommitSeq known = {}) {
   GetValidWriteIds command{txn, {T("t")}, false, {{table, known}}};
   auto lists =
       server.Do([&](State& s, Now now, Unit& u) { return s.ValidWriteIdsOf(command, now, u); });
@@ -28,12 +28,12 @@ Asked Ask(Server& server, TxnId txn, TableId table, CommitSeq known = {}) {
 TEST(ListVersions, NameListsWhoeverAsks) {
   Server server;
   const TableId table = server.MakeTable("t");
-  const Asked first = Ask(server, server.Open(), table);
+  const Asked first = AskForList(server, server.Open(), table);
   server.Open();  // changes nothing about the table
-  const Asked second = Ask(server, server.Open(), table);
+  const Asked second = AskForList(server, server.Open(), table);
   EXPECT_EQ(first.version.version, second.version.version);
   server.Write("t", WriteOp::kInsert);
-  EXPECT_GT(Ask(server, server.Open(), table).version.version, first.version.version);
+  EXPECT_GT(AskForList(server, server.Open(), table).version.version, first.version.version);
 }
 
 TEST(ListVersions, OfAKnownListAreTheChangeSince) {
@@ -41,8 +41,8 @@ TEST(ListVersions, OfAKnownListAreTheChangeSince) {
   const TableId table = server.MakeTable("t");
   const TxnId writer = server.Open();
   ASSERT_THAT(server.Allocate(writer, T("t")), IsOk());
-  const Asked known = Ask(server, server.Open(), table);
-  const Asked same = Ask(server, server.Open(), table, known.version.version);
+  const Asked known = AskForList(server, server.Open(), table);
+  const Asked same = AskForList(server, server.Open(), table, known.version.version);
   ASSERT_TRUE(same.version.change.has_value());
   EXPECT_EQ(*same.version.change, ValidIdsChange());
 
@@ -50,7 +50,7 @@ TEST(ListVersions, OfAKnownListAreTheChangeSince) {
   const TxnId aborted = server.Open();
   ASSERT_THAT(server.Allocate(aborted, T("t")), IsOk());
   ASSERT_THAT(server.Abort(aborted), IsOk());
-  const Asked now = Ask(server, server.Open(), table, known.version.version);
+  const Asked now = AskForList(server, server.Open(), table, known.version.version);
   ASSERT_TRUE(now.version.change.has_value());
   EXPECT_EQ(*now.version.change, (ValidIdsChange{{}, {1}, {2}}));
   EXPECT_EQ(now.version.since, known.version.version);
@@ -61,11 +61,13 @@ TEST(ListVersions, OfAKnownListAreTheChangeSince) {
 TEST(ListVersions, ThatAreNotKnownAnyMoreGetTheWholeList) {
   Server server;
   const TableId table = server.MakeTable("t");
-  const Asked known = Ask(server, server.Open(), table);
+  const Asked known = AskForList(server, server.Open(), table);
   server.Write("t", WriteOp::kInsert);
   server.Restart();
-  EXPECT_FALSE(Ask(server, server.Open(), table, known.version.version).version.change.has_value());
-  EXPECT_FALSE(Ask(server, server.Open(), table, CommitSeq(1 << 20)).version.change.has_value())
+  EXPECT_FALSE(
+      AskForList(server, server.Open(), table, known.version.version).version.change.has_value());
+  EXPECT_FALSE(
+      AskForList(server, server.Open(), table, CommitSeq(1 << 20)).version.change.has_value())
       << "a version from the future";
 }
 

@@ -24,7 +24,7 @@ std::vector<std::string> NamesOf(const std::vector<Removal>& removals) {
   return names;
 }
 
-struct Case {
+struct ObsoleteCase {
   std::string name;
   std::vector<std::string> listing;
   std::string write_ids;  // of the compaction's own sequence
@@ -34,7 +34,7 @@ struct Case {
 };
 
 TEST(SelectObsolete, StaysInTheScopeOfItsCompaction) {  // CL-8, CL-9, CL-10, lesson of scopes
-  const std::vector<Case> cases = {
+  const std::vector<ObsoleteCase> cases = {
       {.name = "inputs of a major",
        .listing = {"base_1", "delta_2_2_0", "delete_delta_3_3_0", "base_3_v7", "delta_4_4_0"},
        .write_ids = "4:::",
@@ -137,7 +137,7 @@ TEST(SelectObsolete, StaysInTheScopeOfItsCompaction) {  // CL-8, CL-9, CL-10, le
                      "other/000000_0"}},
       {.name = "nothing listed, nothing to do", .write_ids = "2:::", .txns = "7:::", .highest = 2},
   };
-  for (const Case& c : cases) {
+  for (const ObsoleteCase& c : cases) {
     SCOPED_TRACE(c.name);
     const std::vector<Removal> removals = SelectObsolete(
         MakeListing(c.listing), WriteIds(c.write_ids), Txns(c.txns), WriteId(c.highest));

@@ -42,7 +42,7 @@ Names ReadOf(const Selection& selection) {
   return names;
 }
 
-struct Case {
+struct SelectionCase {
   std::string name;
   Names listing;
   std::string write_ids;
@@ -55,9 +55,11 @@ struct Case {
   std::string missed_base;  // S-8
 };
 
-Visibility VisibilityOf(const Case& c) { return c.txns.empty() ? AllVisible() : Txns(c.txns); }
+Visibility VisibilityOf(const SelectionCase& c) {
+  return c.txns.empty() ? AllVisible() : Txns(c.txns);
+}
 
-void ExpectOutcome(const Case& c, const Listing& listing) {
+void ExpectOutcome(const SelectionCase& c, const Listing& listing) {
   const auto selection = SelectDirectories(listing, WriteIds(c.write_ids), VisibilityOf(c));
   if (!c.missed_base.empty()) {
     ASSERT_THAT(selection, HasReason(ErrorReason::kNotEnoughHistory));
@@ -77,9 +79,9 @@ void ExpectOutcome(const Case& c, const Listing& listing) {
 }
 
 // Every case, then the same listing in other orders: the answer must not change.
-void ExpectOutcomes(const std::vector<Case>& cases) {
+void ExpectOutcomes(const std::vector<SelectionCase>& cases) {
   std::mt19937 shuffler(20261130);
-  for (const Case& c : cases) {
+  for (const SelectionCase& c : cases) {
     SCOPED_TRACE(c.name);
     Listing listing = MakeListing(c.listing);
     ExpectOutcome(c, listing);

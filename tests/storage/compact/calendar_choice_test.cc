@@ -35,7 +35,7 @@ table::SourceFile FileOf(Calendar calendar,
   return file;
 }
 
-std::map<int32_t, table::BucketSources> Sources(std::vector<table::SourceFile> files) {
+std::map<int32_t, table::BucketSources> SourcesByBucket(std::vector<table::SourceFile> files) {
   std::map<int32_t, table::BucketSources> sources;
   int32_t bucket = 0;
   for (table::SourceFile& file : files) sources[bucket++].inserts.push_back(std::move(file));
@@ -82,7 +82,7 @@ TEST(ChooseCalendar, KeepsStoredNumbersWhereOneCalendarCan) {
       {"but not than a footer", {Days(kHybrid, kOldDay)}, kHybrid, {kProleptic}},
   };
   for (const Case& c : kCases) {
-    EXPECT_EQ(ChooseCalendar(Sources(c.files), c.defaults), c.chosen) << c.name;
+    EXPECT_EQ(ChooseCalendar(SourcesByBucket(c.files), c.defaults), c.chosen) << c.name;
   }
 }
 

@@ -25,8 +25,8 @@ using testing::HasReason;
 using ::testing::SizeIs;
 using testing::WriteIds;
 
-constexpr auto kMajor = CompactionType::kMajor;
-constexpr auto kMinor = CompactionType::kMinor;
+using CompactionType::kMajor;
+using CompactionType::kMinor;
 
 class FixtureTest : public ::testing::Test {
  protected:

@@ -32,8 +32,8 @@ using testing::StatusIs;
 using testing::Txns;
 using testing::WriteIds;
 
-constexpr auto kMajor = CompactionType::kMajor;
-constexpr auto kMinor = CompactionType::kMinor;
+using CompactionType::kMajor;
+using CompactionType::kMinor;
 
 class JobTest : public ::testing::Test {
  protected:

@@ -31,7 +31,7 @@ absl::StatusOr<Plan> PlanOf(CompactionType type,
   return MakePlan(type, TxnId(txn), listing, *selection, view);
 }
 
-struct Case {
+struct PlanCase {
   std::string name;
   CompactionType type = CompactionType::kMajor;
   std::vector<std::string> listing;
@@ -46,8 +46,8 @@ struct Case {
   std::vector<std::string> left_out;
 };
 
-void ExpectPlans(const std::vector<Case>& cases) {
-  for (const Case& c : cases) {
+void ExpectPlans(const std::vector<PlanCase>& cases) {
+  for (const PlanCase& c : cases) {
     SCOPED_TRACE(c.name);
     SKEP_ASSERT_OK_AND_ASSIGN(const Plan plan, PlanOf(c.type, c.txn, c.listing, c.write_ids));
     EXPECT_EQ(plan.outcome, c.outcome);

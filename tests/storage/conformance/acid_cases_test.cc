@@ -65,7 +65,7 @@ const std::vector<Snapshot>& Snapshots() {
 }
 
 // The expectation of this case was printed with fewer digits than a double has.
-std::map<std::string, HiveType> TypesOf(const std::string& directory) {
+std::map<std::string, HiveType> CaseTypes(const std::string& directory) {
   if (directory != "alltypes-original") return {};
   return {{"timestamp_col", HiveType{.kind = TypeKind::kTimestamp}},
           {"float_col", HiveType{.kind = TypeKind::kFloat}},
@@ -107,7 +107,7 @@ TEST_F(AcidCases, ShowTheRowsOfEverySnapshot) {
     if (!s.expected.empty()) {
       difference = Difference(RowsOfExpected(ReadJsonLines(root_ + "/acid-expected/" + s.expected)),
                               rows,
-                              TypesOf(s.directory));
+                              CaseTypes(s.directory));
       EXPECT_TRUE(difference.empty()) << difference;
     }
     RecordResult("acid/" + s.directory + (s.partition.empty() ? "" : " " + s.partition),

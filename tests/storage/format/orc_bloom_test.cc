@@ -39,8 +39,8 @@ using ::skep::testing::IsOk;
 using ::skep::testing::OpenOrc;
 using ::skep::testing::TempDir;
 
-constexpr int64_t kRows = 3000, kStride = 1000;
-constexpr char kColumns[] =
+constexpr int64_t kBloomRows = 3000, kStride = 1000;
+constexpr char kBloomColumns[] =
     "i int, b bigint, f float, d double, s string, v varchar(12), day date, at timestamp, "
     "n decimal(12,2), big decimal(38,10)";
 
@@ -50,7 +50,9 @@ std::shared_ptr<arrow::Array> ArrayOf(Builder builder, const std::vector<T>& val
   return *builder.Finish();
 }
 
-std::shared_ptr<arrow::Array> Decimals(int precision, int scale, const std::vector<int64_t>& of) {
+std::shared_ptr<arrow::Array> DecimalArray(int precision,
+                                           int scale,
+                                           const std::vector<int64_t>& of) {
   arrow::Decimal128Builder builder(arrow::decimal128(precision, scale));
   for (const int64_t value : of) EXPECT_TRUE(builder.Append(arrow::Decimal128(value)).ok());
   return *builder.Finish();
@@ -81,9 +83,9 @@ std::shared_ptr<arrow::RecordBatch> RowsOf(const std::vector<int64_t>& numbers) 
       ArrayOf(arrow::StringBuilder(), texts),
       ArrayOf(arrow::Date32Builder(), days),
       ArrayOf(arrow::TimestampBuilder(arrow::timestamp(arrow::TimeUnit::NANO), pool), times),
-      Decimals(12, 2, numbers),
-      Decimals(38, 10, numbers)};
-  const std::vector<Column> columns = *ParseColumns(kColumns);
+      DecimalArray(12, 2, numbers),
+      DecimalArray(38, 10, numbers)};
+  const std::vector<Column> columns = *ParseColumns(kBloomColumns);
   arrow::FieldVector fields;
   for (size_t i = 0; i < columns.size(); ++i)
     fields.push_back(arrow::field(columns[i].name, arrays[i]->type()));
@@ -95,11 +97,11 @@ std::shared_ptr<arrow::RecordBatch> RowsOf(const std::vector<int64_t>& numbers) 
 // A file whose row groups all reach from the lowest to the highest of the even numbers.
 void WriteEvenNumbers(const std::string& path) {
   std::vector<int64_t> numbers;
-  for (int64_t i = 0; i < kRows; ++i) {
+  for (int64_t i = 0; i < kBloomRows; ++i) {
     const int64_t at = i % kStride;
-    numbers.push_back(at == 0 ? 0 : at == 1 ? kRows * 2 : (i * 1999 % kRows) * 2);
+    numbers.push_back(at == 0 ? 0 : at == 1 ? kBloomRows * 2 : (i * 1999 % kBloomRows) * 2);
   }
-  const std::vector<Column> columns = *ParseColumns(kColumns);
+  const std::vector<Column> columns = *ParseColumns(kBloomColumns);
   WriterOptions options;
   options.row_index_stride = kStride;
   options.bloom_false_positives = 1e-7;
@@ -148,9 +150,9 @@ TEST(BloomFilters, ExcludeWhatLiesBetweenTheBounds) {
     // Text is in another order than numbers: only those between its bounds are a proof.
     EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kEq, 2999), 0);
     EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kIn, 1111), 0);
-    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kEq, 1999 * 2 * 5 % (kRows * 2)), kStride);
-    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kNotEq, 2999), kRows);
-    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kLe, 2999), kRows);
+    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kEq, 1999 * 2 * 5 % (kBloomRows * 2)), kStride);
+    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kNotEq, 2999), kBloomRows);
+    EXPECT_EQ(RowsRead(*reader, c, PredicateOp::kLe, 2999), kBloomRows);
   }
 }
 

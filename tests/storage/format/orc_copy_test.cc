@@ -36,7 +36,7 @@ using ::skep::testing::TempDir;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 
-std::vector<Column> Of(const char* text) { return *ParseColumns(text); }
+std::vector<Column> ParsedColumns(const char* text) { return *ParseColumns(text); }
 
 std::shared_ptr<arrow::RecordBatch> Numbers(int64_t first, int64_t count) {
   arrow::Int64Builder builder;
@@ -46,11 +46,11 @@ std::shared_ptr<arrow::RecordBatch> Numbers(int64_t first, int64_t count) {
 }
 
 // One stripe a batch.
-void Write(const std::string& path,
-           const std::vector<Column>& columns,
-           const WriterOptions& options,
-           const std::vector<std::shared_ptr<arrow::RecordBatch>>& stripes,
-           int64_t first_row_id = 0) {
+void WriteRows(const std::string& path,
+               const std::vector<Column>& columns,
+               const WriterOptions& options,
+               const std::vector<std::shared_ptr<arrow::RecordBatch>>& stripes,
+               int64_t first_row_id = 0) {
   fs::PosixFileSystem fs;
   SKEP_ASSERT_OK_AND_ASSIGN(const auto writer, CreateAcidWriter(fs, path, columns, options));
   for (const auto& rows : stripes) {
@@ -61,9 +61,9 @@ void Write(const std::string& path,
   ASSERT_THAT(writer->Close(), IsOk());
 }
 
-std::unique_ptr<AcidWriter> Open(const std::string& path,
-                                 const std::vector<Column>& columns,
-                                 const WriterOptions& options) {
+std::unique_ptr<AcidWriter> OpenWriter(const std::string& path,
+                                       const std::vector<Column>& columns,
+                                       const WriterOptions& options) {
   static auto* const fs = new fs::PosixFileSystem;
   auto writer = CreateAcidWriter(*fs, path, columns, options);
   EXPECT_THAT(writer, IsOk());
@@ -71,7 +71,7 @@ std::unique_ptr<AcidWriter> Open(const std::string& path,
 }
 
 absl::StatusOr<FileSummary> CopyAll(Reader& source, const std::string& path) {
-  const auto writer = Open(path, source.columns(), WriterOptionsLike(source.tail()));
+  const auto writer = OpenWriter(path, source.columns(), WriterOptionsLike(source.tail()));
   for (size_t i = 0; i < source.tail().stripes.size(); ++i) {
     if (absl::Status status = writer->CopyStripe(source, i); !status.ok()) return status;
   }
@@ -82,7 +82,7 @@ std::string StripeBytes(const std::string& path, const Stripe& stripe) {
   return skep::testing::ReadFile(path).substr(stripe.offset, stripe.length());
 }
 
-void ExpectSameRows(const std::vector<FileRow>& got, const std::vector<FileRow>& want) {
+void ExpectSameFileRows(const std::vector<FileRow>& got, const std::vector<FileRow>& want) {
   ASSERT_EQ(got.size(), want.size());
   for (size_t i = 0; i < got.size(); ++i) {
     ASSERT_EQ(got[i].row, want[i].row) << i;
@@ -106,12 +106,12 @@ TEST(CopyStripe, MakesTheSameFileOfAFileOfOurs) {
     options.block_size = 4 << 10;
     options.row_index_stride = 100;
     options.bloom_columns = {columns[3].name};
-    Write(dir / "a",
-          columns,
-          options,
-          {RandomBatch(random, columns, 700),
-           RandomBatch(random, columns, 1),
-           RandomBatch(random, columns, 300)});
+    WriteRows(dir / "a",
+              columns,
+              options,
+              {RandomBatch(random, columns, 700),
+               RandomBatch(random, columns, 1),
+               RandomBatch(random, columns, 300)});
     SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
     SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, CopyAll(*source, dir / "b"));
     EXPECT_EQ(summary.rows, 1001);
@@ -124,14 +124,14 @@ TEST(CopyStripe, MakesTheSameFileOfAFileOfOurs) {
 // seeks show, in our reader and in Arrow's.
 TEST(CopyStripe, JoinsStripesOfSeveralFilesWithNewRows) {
   TempDir dir;
-  const std::vector<Column> columns = Of("n bigint");
+  const std::vector<Column> columns = ParsedColumns("n bigint");
   WriterOptions options;
   options.row_index_stride = 50;
-  Write(dir / "a", columns, options, {Numbers(0, 120), Numbers(120, 80)});
-  Write(dir / "b", columns, options, {Numbers(210, 90), Numbers(300, 200)}, 210);
+  WriteRows(dir / "a", columns, options, {Numbers(0, 120), Numbers(120, 80)});
+  WriteRows(dir / "b", columns, options, {Numbers(210, 90), Numbers(300, 200)}, 210);
   SKEP_ASSERT_OK_AND_ASSIGN(const auto a, OpenOrc(dir / "a"));
   SKEP_ASSERT_OK_AND_ASSIGN(const auto b, OpenOrc(dir / "b"));
-  const auto writer = Open(dir / "c", columns, options);
+  const auto writer = OpenWriter(dir / "c", columns, options);
   ASSERT_THAT(writer->CopyStripe(*a, 0), IsOk());
   ASSERT_THAT(writer->CopyStripe(*a, 1), IsOk());
   ASSERT_THAT(writer->Append(Inserts(Numbers(200, 10), 200)), IsOk());
@@ -189,9 +189,9 @@ TEST(CopyStripe, JoinsStripesOfSeveralFilesWithNewRows) {
 
 TEST(CopyStripe, CopiesDeleteEvents) {
   TempDir dir;
-  const std::vector<Column> columns = Of("s string");
+  const std::vector<Column> columns = ParsedColumns("s string");
   {
-    const auto writer = Open(dir / "a", columns, {});
+    const auto writer = OpenWriter(dir / "a", columns, {});
     Batch batch;
     batch.length = 2;
     batch.operation = {2, 2};
@@ -221,7 +221,7 @@ TEST(CopyStripe, CopiesStripesOfHive) {
     SKEP_ASSERT_OK_AND_ASSIGN(const auto copy, OpenOrc(dir / "b"));
     SKEP_ASSERT_OK_AND_ASSIGN(const auto before, ReadRows(*source));
     SKEP_ASSERT_OK_AND_ASSIGN(const auto after, ReadRows(*copy));
-    ExpectSameRows(after, before);
+    ExpectSameFileRows(after, before);
     EXPECT_EQ(KeyIndexOf(copy->tail()), KeyIndexOf(source->tail()));
     EXPECT_EQ(AcidStatsOf(copy->tail()), AcidStatsOf(source->tail()));
     const size_t row = static_cast<size_t>(summary.rows / 2);
@@ -246,7 +246,7 @@ std::shared_ptr<arrow::RecordBatch> Days(const std::vector<int32_t>& days) {
 TEST(CopyStripe, RefusesWhatTheFileSaysOtherwiseByName) {
   TempDir dir;
   WriterOptions plain;
-  Write(dir / "a", Of("n bigint"), plain, {Numbers(5, 10)}, 5);
+  WriteRows(dir / "a", ParsedColumns("n bigint"), plain, {Numbers(5, 10)}, 5);
   SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
   const auto with = [&](const auto& change) {
     WriterOptions options = plain;
@@ -277,7 +277,7 @@ TEST(CopyStripe, RefusesWhatTheFileSaysOtherwiseByName) {
   };
   for (const Case& c : kCases) {
     SCOPED_TRACE(c.says);
-    const auto writer = Open(dir / "b", Of(c.columns), c.options);
+    const auto writer = OpenWriter(dir / "b", ParsedColumns(c.columns), c.options);
     const absl::Status status = writer->CopyStripe(*source, 0);
     EXPECT_THAT(status, HasReason(ErrorReason::kNotSupported));
     EXPECT_THAT(status.message(),
@@ -285,8 +285,9 @@ TEST(CopyStripe, RefusesWhatTheFileSaysOtherwiseByName) {
                       HasSubstr(c.says)));
   }
   // A larger block is no reason, and a refusal leaves the file as it was.
-  const auto writer =
-      Open(dir / "b", Of("n bigint"), with([](WriterOptions* o) { o->block_size = 1 << 20; }));
+  const auto writer = OpenWriter(dir / "b", ParsedColumns("n bigint"), with([](WriterOptions* o) {
+                                   o->block_size = 1 << 20;
+                                 }));
   EXPECT_THAT(writer->CopyStripe(*source, 1), HasReason(ErrorReason::kNotSupported));
   ASSERT_THAT(writer->CopyStripe(*source, 0), IsOk());
   EXPECT_THAT(writer->CopyStripe(*source, 0), HasReason(ErrorReason::kInternal)) << "a step back";
@@ -295,14 +296,15 @@ TEST(CopyStripe, RefusesWhatTheFileSaysOtherwiseByName) {
 TEST(CopyStripe, RefusesDaysOfAnotherCalendarWhereItMatters) {
   TempDir dir;
   const WriterOptions hybrid = {.calendar = Calendar::kJulianGregorian};
-  Write(dir / "new", Of("d date"), hybrid, {Days({-141427, 0})});
-  Write(dir / "old", Of("d date"), hybrid, {Days({-171664, 0})});
+  WriteRows(dir / "new", ParsedColumns("d date"), hybrid, {Days({-141427, 0})});
+  WriteRows(dir / "old", ParsedColumns("d date"), hybrid, {Days({-171664, 0})});
   WriterOptions unindexed = hybrid;
   unindexed.row_index_stride = 0;
-  Write(dir / "unknown", Of("d date"), unindexed, {Days({0})});
+  WriteRows(dir / "unknown", ParsedColumns("d date"), unindexed, {Days({0})});
   const auto copy = [&](const char* name, uint32_t stride) {
     const auto source = OpenOrc(dir / name);
-    return Open(dir / "b", Of("d date"), {.row_index_stride = stride})->CopyStripe(**source, 0);
+    return OpenWriter(dir / "b", ParsedColumns("d date"), {.row_index_stride = stride})
+        ->CopyStripe(**source, 0);
   };
   EXPECT_THAT(copy("new", 10000), IsOk());
   EXPECT_THAT(copy("old", 10000).message(), HasSubstr("its days are of the hybrid calendar"));
@@ -344,7 +346,7 @@ TEST(CopyStripe, RefusesFilesOfWritersWhoseFaultsAreKnown) {
     const auto type = arrow::timestamp(arrow::TimeUnit::MICRO);
     return *format::ToVocabulary(
         *arrow::RecordBatch::Make(arrow::schema({arrow::field("t", type)}), 1, {*builder.Finish()}),
-        Of("t timestamp"));
+        ParsedColumns("t timestamp"));
   };
   const auto written_by = [](uint32_t writer, uint32_t version) {
     return [=](proto::Footer* footer, proto::PostScript* ps) {
@@ -379,10 +381,11 @@ TEST(CopyStripe, RefusesFilesOfWritersWhoseFaultsAreKnown) {
     WriterOptions options;
     options.compression = Compression::kNone;
     if (c.bloom) options.bloom_columns = {"n"};
-    Write(dir / "a", Of(c.columns), options, {c.rows});
+    WriteRows(dir / "a", ParsedColumns(c.columns), options, {c.rows});
     Retell(dir / "a", c.change);
     SKEP_ASSERT_OK_AND_ASSIGN(const auto source, OpenOrc(dir / "a"));
-    const absl::Status status = Open(dir / "b", Of(c.columns), options)->CopyStripe(*source, 0);
+    const absl::Status status =
+        OpenWriter(dir / "b", ParsedColumns(c.columns), options)->CopyStripe(*source, 0);
     if (c.says == nullptr) {
       EXPECT_THAT(status, IsOk());
       continue;
@@ -397,7 +400,7 @@ TEST(CopyStripe, RefusesRowsThatAreNoEvents) {
   TempDir dir;
   SKEP_ASSERT_OK_AND_ASSIGN(
       const auto plain, OpenOrc(skep::testing::Fixture("orc/apache-orc/TestOrcFile.test1.orc")));
-  EXPECT_THAT(Open(dir / "b", Of("n bigint"), {})->CopyStripe(*plain, 0).message(),
+  EXPECT_THAT(OpenWriter(dir / "b", ParsedColumns("n bigint"), {})->CopyStripe(*plain, 0).message(),
               HasSubstr("its rows are not those of an ACID table"));
 }
 

@@ -54,7 +54,9 @@ struct IntCase {
   const char* hex;
 };
 
-std::vector<int64_t> Of(int64_t value, size_t count) { return std::vector<int64_t>(count, value); }
+std::vector<int64_t> Repeated(int64_t value, size_t count) {
+  return std::vector<int64_t>(count, value);
+}
 
 // The values of the format's example of patched base, `less` subtracted from all but the outlier.
 std::vector<int64_t> Outlier(int64_t less) {
@@ -66,7 +68,7 @@ std::vector<int64_t> Outlier(int64_t less) {
 TEST(IntEncoder, WritesTheExamplesOfTheFormat) {
   const Signedness s = Signedness::kSigned, u = Signedness::kUnsigned;
   const IntCase kCases[] = {
-      {"a short repeat", Of(-5, 4), s, "0109"},
+      {"a short repeat", Repeated(-5, 4), s, "0109"},
       {"direct", {23713, 43806, 57005, 48879}, u, "5e035ca1ab1edeadbeef"},
       {"growing", {2, 3, 5, 7, 11, 13, 17, 19, 23, 29}, u, "c609020222424246"},
       {"falling", {100, 98, 95, 91, 90, 80}, s, "c605c80103341a"},
@@ -74,7 +76,7 @@ TEST(IntEncoder, WritesTheExamplesOfTheFormat) {
       {"growing after a pause", {7, 7, 7, 8, 8, 9, 10, 10, 11, 11}, s, "4601eec2070e021440"},
       {"falling after a pause", {9, 9, 9, 9, 7, 7, 4, 4, 4}, s, "0012c205120330"},
       {"a fixed difference", {1, 2, 3, 4, 5}, s, "c0040202"},
-      {"a long constant", Of(7, 11), s, "c00a0e00"},
+      {"a long constant", Repeated(7, 11), s, "c00a0e00"},
       {"two zeros", {0, 0}, s, "400100"}};
   for (const IntCase& c : kCases) {
     SCOPED_TRACE(c.name);
@@ -87,8 +89,8 @@ TEST(IntEncoder, WritesTheExamplesOfTheFormat) {
     EXPECT_EQ(SlowIntegers(Encoded(values, s), true, true).values, values);
   }
   // 512 values make a run at most.
-  EXPECT_EQ(SlowIntegers(Encoded(Of(5, 10000), u), true, false).values, Of(5, 10000));
-  EXPECT_EQ(Encoded(Of(5, 10000), u).size(), 20U * 4);
+  EXPECT_EQ(SlowIntegers(Encoded(Repeated(5, 10000), u), true, false).values, Repeated(5, 10000));
+  EXPECT_EQ(Encoded(Repeated(5, 10000), u).size(), 20U * 4);
 }
 
 // What encoders meet: runs, near-runs, steps, outliers, extremes, and changes between them.

@@ -227,7 +227,7 @@ struct TimeCase {
   Calendar calendar = Calendar::kProleptic;
 };
 
-constexpr uint32_t kTrino = 4;
+constexpr uint32_t kTrinoWriter = 4;
 
 // Seconds of 2015-01-01 00:00:00 on the wall clock of a zone (TY-13).
 int64_t BaseOf(const std::string& zone) {
@@ -246,7 +246,7 @@ TEST(MadeTimestamps, AreTheWritersWallClock) {
       {"less than a millisecond is not cut", -2, 44, "1969-12-31 23:59:58.0005"},
       {"what ORC cannot store reads a second late", 0, 47, "1970-01-01 00:00:00.5"},
       {"the same, nearer", 0, 79964, "1970-01-01 00:00:00.9995"},
-      {"Trino cuts every fraction", -1, 44, "1969-12-31 23:59:58.0005", "UTC", kTrino},
+      {"Trino cuts every fraction", -1, 44, "1969-12-31 23:59:58.0005", "UTC", kTrinoWriter},
       {"negative nanoseconds", -1, -33, "1969-12-31 23:59:58.5"},
       {"all nine digits", 1, 987654312, "1970-01-01 00:00:01.123456789"},
       {"west of Greenwich, behind the epoch",

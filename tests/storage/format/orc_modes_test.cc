@@ -38,7 +38,7 @@ struct TextRow {
   friend bool operator==(const TextRow&, const TextRow&) = default;
 };
 
-HiveType TypeOf(const Reader& reader, const std::string& name) {
+HiveType FileType(const Reader& reader, const std::string& name) {
   for (const Column& column : reader.columns()) {
     if (column.name == name) return column.type;
   }
@@ -89,7 +89,7 @@ absl::StatusOr<std::vector<TextRow>> ReadTexts(Reader& reader, const ReadOptions
       for (int c = 0; c < batch.rows->num_columns(); ++c) {
         format::AppendJson(*batch.rows->column(c),
                            i,
-                           TypeOf(reader, batch.rows->schema()->field(c)->name()),
+                           FileType(reader, batch.rows->schema()->field(c)->name()),
                            &row.columns.emplace_back());
       }
     }
@@ -212,7 +212,7 @@ class Modes {
 };
 
 // Files that are refused, whole, with a word of the reason.
-const std::map<std::string, std::string>& Refused() {
+const std::map<std::string, std::string>& RefusedModes() {
   static const std::map<std::string, std::string> kRefused{
       {"version1999.orc", "version 19.99"},
       {"missing_length_stream_in_string_dict.orc", "ends early"},
@@ -243,8 +243,8 @@ TEST(ReadingModes, GiveTheRowsOfTheWhole) {
       Modes(*reader, std::move(whole), ++checked).CheckAll();
       return absl::OkStatus();
     };
-    const auto expected = Refused().find(std::filesystem::path(file).filename().string());
-    if (expected == Refused().end()) {
+    const auto expected = RefusedModes().find(std::filesystem::path(file).filename().string());
+    if (expected == RefusedModes().end()) {
       ASSERT_THAT(read(), IsOk());
     } else {
       ASSERT_THAT(read(), HasMessage(HasSubstr(expected->second)));
@@ -252,7 +252,7 @@ TEST(ReadingModes, GiveTheRowsOfTheWhole) {
     }
     if (::testing::Test::HasFatalFailure()) return;
   }
-  EXPECT_EQ(refused, Refused().size());
+  EXPECT_EQ(refused, RefusedModes().size());
   EXPECT_GT(checked, 400U);
 }
 

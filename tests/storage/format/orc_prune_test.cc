@@ -31,7 +31,7 @@ constexpr uint32_t kJava = 0, kCpp = 1, kTrino = 4;
 
 HiveType TypeOf(const std::string& text) { return *ParseHiveType(text); }
 
-Tail TailOf(uint32_t writer, uint32_t version) {
+Tail WriterTail(uint32_t writer, uint32_t version) {
   Tail tail;
   tail.writer = writer;
   tail.writer_version = version;
@@ -45,7 +45,7 @@ struct Case {
   ColumnStatistics statistics;
   Predicate predicate;
   bool may_match;
-  Tail tail = TailOf(kCpp, 6);
+  Tail tail = WriterTail(kCpp, 6);
   StatisticsLevel level = StatisticsLevel::kStripe;
   Calendar calendar = Calendar::kProleptic;
 };
@@ -58,11 +58,11 @@ Predicate Not(Predicate child) {
   return {.op = PredicateOp::kNot, .column = "", .literals = {}, .children = {std::move(child)}};
 }
 
-constexpr uint64_t kRows = 100;
+constexpr uint64_t kPruneRows = 100;
 
 ColumnStatistics Counted(bool has_null = false) {
   ColumnStatistics statistics;
-  statistics.values = has_null ? kRows - 1 : kRows;
+  statistics.values = has_null ? kPruneRows - 1 : kPruneRows;
   statistics.has_null = has_null;
   return statistics;
 }
@@ -81,13 +81,13 @@ ColumnStatistics Doubles(std::optional<double> low,
   statistics.double_sum = sum;
   return statistics;
 }
-ColumnStatistics Texts(const std::string& low, const std::string& high) {
+ColumnStatistics TextStatistics(const std::string& low, const std::string& high) {
   ColumnStatistics statistics = Counted();
   statistics.string_min = low;
   statistics.string_max = high;
   return statistics;
 }
-ColumnStatistics Times(int64_t low, int64_t high) {
+ColumnStatistics TimeStatistics(int64_t low, int64_t high) {
   ColumnStatistics statistics = Counted();
   statistics.timestamp_min_utc_ms = low;
   statistics.timestamp_max_utc_ms = high;
@@ -114,9 +114,9 @@ ColumnStatistics Nothing(uint64_t values, bool has_null) {
 
 std::vector<Case> Cases() {
   const double nan = std::numeric_limits<double>::quiet_NaN();
-  Tail untrusted = TailOf(kCpp, 6);
+  Tail untrusted = WriterTail(kCpp, 6);
   untrusted.row_index_stride = 0;
-  Tail zoned = TailOf(kCpp, 6);
+  Tail zoned = WriterTail(kCpp, 6);
   zoned.time_defaults.zone = "America/Los_Angeles";
   const auto stripe = StatisticsLevel::kStripe;
   const auto group = StatisticsLevel::kRowGroup;
@@ -146,10 +146,10 @@ std::vector<Case> Cases() {
        false},
       {"= where all are null", "bigint", Nothing(0, true), Eq("5"), false},
       {"no values and no nulls (SG-2)", "bigint", Nothing(0, false), Eq("5"), true},
-      {"more values than rows", "bigint", Nothing(kRows + 1, false), Eq("5"), true},
+      {"more values than rows", "bigint", Nothing(kPruneRows + 1, false), Eq("5"), true},
       {"fewer values than rows are nulls",
        "bigint",
-       Nothing(kRows - 1, false),
+       Nothing(kPruneRows - 1, false),
        Leaf(PredicateOp::kIsNull, {}),
        true},
       {"<=> null", "bigint", Ints(5, 9), Leaf(PredicateOp::kNullSafeEq, {}), false},
@@ -168,35 +168,49 @@ std::vector<Case> Cases() {
       {"zeros of both signs", "double", Doubles(-0.0, -0.0, 0), Eq("0"), true},
       {"a float counted before it was narrowed", "float", Doubles(0.1, 0.1, 10), Eq("0.1"), true},
       {"a float beside it", "float", Doubles(0.1, 0.1, 10), Eq("0.11"), false},
-      {"text", "string", Texts("b", "d"), Eq("e"), false},
-      {"text, unsigned bytes", "string", Texts("b", "\xc3\xa4"), Eq("z"), true},
+      {"text", "string", TextStatistics("b", "d"), Eq("e"), false},
+      {"text, unsigned bytes", "string", TextStatistics("b", "\xc3\xa4"), Eq("z"), true},
       {"text with a zero byte",
        "string",
-       Texts(std::string("b\0", 2), std::string("b\0", 2)),
+       TextStatistics(std::string("b\0", 2), std::string("b\0", 2)),
        Eq("c"),
        true},
-      {"text of the first writer", "string", Texts("b", "d"), Eq("e"), true, TailOf(kJava, 0)},
-      {"text of the first writer, group",
+      {"text of the first writer",
        "string",
-       Texts("b", "d"),
+       TextStatistics("b", "d"),
        Eq("e"),
        true,
-       TailOf(kJava, 0),
+       WriterTail(kJava, 0)},
+      {"text of the first writer, group",
+       "string",
+       TextStatistics("b", "d"),
+       Eq("e"),
+       true,
+       WriterTail(kJava, 0),
        group},
-      {"days of the first writer", "date", Dates(0, 9), Eq("1971-01-01"), true, TailOf(kJava, 0)},
+      {"days of the first writer",
+       "date",
+       Dates(0, 9),
+       Eq("1971-01-01"),
+       true,
+       WriterTail(kJava, 0)},
       {"days of the first writer, group",
        "date",
        Dates(0, 9),
        Eq("1971-01-01"),
        false,
-       TailOf(kJava, 0),
+       WriterTail(kJava, 0),
        group},
-      {"char, padded", "char(4)", Texts("ab  ", "ab  "), Eq("ab"), true},
-      {"char, trimmed", "char(4)", Texts("ab", "ab"), Eq("ab  "), true},
-      {"char, outside", "char(4)", Texts("ab  ", "ab  "), Eq("ac"), false},
-      {"char, below a blank", "char(4)", Texts("ab\x01 ", "ab  "), Eq("ab\x01"), true},
-      {"char, below its second blank", "char(4)", Texts("a \t ", "a   "), Eq("a \t"), true},
-      {"varchar, cut on reading", "varchar(2)", Texts("abc", "abd"), Eq("ab"), true},
+      {"char, padded", "char(4)", TextStatistics("ab  ", "ab  "), Eq("ab"), true},
+      {"char, trimmed", "char(4)", TextStatistics("ab", "ab"), Eq("ab  "), true},
+      {"char, outside", "char(4)", TextStatistics("ab  ", "ab  "), Eq("ac"), false},
+      {"char, below a blank", "char(4)", TextStatistics("ab\x01 ", "ab  "), Eq("ab\x01"), true},
+      {"char, below its second blank",
+       "char(4)",
+       TextStatistics("a \t ", "a   "),
+       Eq("a \t"),
+       true},
+      {"varchar, cut on reading", "varchar(2)", TextStatistics("abc", "abd"), Eq("ab"), true},
       {"days", "date", Dates(0, 9), Eq("1970-01-11"), false},
       // Day -171655 is 1500-01-01 in a hybrid file, 1500-01-10 in a proleptic one.
       {"days of a hybrid file",
@@ -204,7 +218,7 @@ std::vector<Case> Cases() {
        Dates(-171655, -171655),
        Eq("1500-01-01"),
        true,
-       TailOf(kJava, 6),
+       WriterTail(kJava, 6),
        stripe,
        Calendar::kJulianGregorian},
       {"the same number in a proleptic file",
@@ -214,47 +228,51 @@ std::vector<Case> Cases() {
        false},
       {"the last millisecond is covered",
        "timestamp",
-       Times(1'000'000'000, 1'000'000'000),
+       TimeStatistics(1'000'000'000, 1'000'000'000),
        Eq("1970-01-12 13:46:40.000999999"),
        true},
       {"a millisecond later",
        "timestamp",
-       Times(1'000'000'000, 1'000'000'000),
+       TimeStatistics(1'000'000'000, 1'000'000'000),
        Eq("1970-01-12 13:46:40.001"),
        false},
       {"the second before 1970 is read later (TY-17)",
        "timestamp",
-       Times(-500, -500),
+       TimeStatistics(-500, -500),
        Eq("1970-01-01 00:00:00.5"),
        true},
       {"the same second in Tokyo",
        "timestamp",
-       Times(32'399'500, 32'399'500),
+       TimeStatistics(32'399'500, 32'399'500),
        Eq("1970-01-01 09:00:00.5"),
        true},
       {"a minimum cut toward zero",
        "timestamp",
-       Times(-7000, -7000),
+       TimeStatistics(-7000, -7000),
        Eq("1969-12-31 23:59:52.9995"),
        true},
       {"another offset of an old zone",
        "timestamp",
-       Times(-5'364'662'400'000, -5'364'662'400'000),
+       TimeStatistics(-5'364'662'400'000, -5'364'662'400'000),
        Eq("1799-12-31 23:36:32"),
        true},
       {"summer time of a table's zone",
        "timestamp",
-       Times(1'593'604'800'000, 1'593'604'800'000),
+       TimeStatistics(1'593'604'800'000, 1'593'604'800'000),
        Eq("2020-07-01 13:00:00"),
        true,
        zoned},
-      {"a week from an old time", "timestamp", Times(-7000, -7000), Eq("1969-12-24"), false},
+      {"a week from an old time",
+       "timestamp",
+       TimeStatistics(-7000, -7000),
+       Eq("1969-12-24"),
+       false},
       {"local time statistics of old writers",
        "timestamp",
-       Times(1'000'000'000, 1'000'000'000),
+       TimeStatistics(1'000'000'000, 1'000'000'000),
        Eq("2020-01-01"),
        true,
-       TailOf(kJava, 5)},
+       WriterTail(kJava, 5)},
       {"decimals, exactly", "decimal(20,2)", Decimals("1.5", "2.25"), Eq("2.26"), false},
       {"decimals at the bound", "decimal(20,2)", Decimals("1.5", "2.25"), Eq("2.25"), true},
       {"decimals with more digits than the column",
@@ -267,20 +285,20 @@ std::vector<Case> Cases() {
        Decimals("1.5", "2.25"),
        Eq("9"),
        true,
-       TailOf(kJava, 6)},
+       WriterTail(kJava, 6)},
       {"wide decimals of writer version 6",
        "decimal(20,2)",
        Decimals("1.5", "2.25"),
        Eq("9"),
        false,
-       TailOf(kJava, 6)},
+       WriterTail(kJava, 6)},
       {"decimals that are no text", "decimal(20,2)", Decimals("1E3", "x"), Eq("9"), true},
       {"decimals of Trino",
        "decimal(10,2)",
        Decimals("1.5", "2.25"),
        Eq("9"),
        false,
-       TailOf(kTrino, 6)},
+       WriterTail(kTrino, 6)},
   };
 }
 
@@ -293,7 +311,7 @@ TEST(RangeOf, ProvesNoMoreThanItsWriterKnew) {
     EXPECT_EQ(bound.MayMatch([&](const std::string& name, const HiveType& asked) {
       EXPECT_EQ(name, "c");
       EXPECT_EQ(asked, type);
-      return RangeOf(c.statistics, type, c.tail, c.calendar, c.level, kRows);
+      return RangeOf(c.statistics, type, c.tail, c.calendar, c.level, kPruneRows);
     }),
               c.may_match);
   }

@@ -22,7 +22,7 @@ const std::vector<Column>& Columns() {
   return *kColumns;
 }
 
-Batch Inserts(int64_t write_id, const std::vector<std::string>& texts) {
+Batch TextInserts(int64_t write_id, const std::vector<std::string>& texts) {
   arrow::StringBuilder builder;
   EXPECT_TRUE(builder.AppendValues(texts).ok());
   Batch batch;
@@ -63,14 +63,14 @@ TEST(StreamingAcidWriter, IsReadableAtEveryFlushedLength) {
   SKEP_ASSERT_OK_AND_ASSIGN(
       const auto writer, CreateStreamingAcidWriter(fs, files.data, files.side, Columns(), options));
   EXPECT_EQ(Lengths(files.side), std::vector<int64_t>{0});
-  ASSERT_THAT(writer->Append(Inserts(1, {"a", "b"})), IsOk());
+  ASSERT_THAT(writer->Append(TextInserts(1, {"a", "b"})), IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(const int64_t first, writer->Flush());
   SKEP_ASSERT_OK_AND_ASSIGN(const int64_t again, writer->Flush());
   EXPECT_EQ(again, first);
-  ASSERT_THAT(writer->Append(Inserts(2, {"c", "d", "e"})), IsOk());
+  ASSERT_THAT(writer->Append(TextInserts(2, {"c", "d", "e"})), IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(const int64_t second, writer->Flush());
   EXPECT_EQ(Lengths(files.side), (std::vector<int64_t>{0, first, second}));
-  ASSERT_THAT(writer->Append(Inserts(3, {"f"})), IsOk());
+  ASSERT_THAT(writer->Append(TextInserts(3, {"f"})), IsOk());
   SKEP_ASSERT_OK_AND_ASSIGN(const FileSummary summary, writer->Close());
   EXPECT_FALSE(std::filesystem::exists(files.side));
   EXPECT_EQ(summary.rows, 6);
@@ -105,9 +105,9 @@ TEST(StreamingAcidWriter, LeavesWhatWasFlushed) {
   {
     SKEP_ASSERT_OK_AND_ASSIGN(const auto writer,
                               CreateStreamingAcidWriter(fs, files.data, files.side, Columns(), {}));
-    ASSERT_THAT(writer->Append(Inserts(1, {"a"})), IsOk());
+    ASSERT_THAT(writer->Append(TextInserts(1, {"a"})), IsOk());
     SKEP_ASSERT_OK_AND_ASSIGN(flushed, writer->Flush());
-    ASSERT_THAT(writer->Append(Inserts(2, {"lost"})), IsOk());
+    ASSERT_THAT(writer->Append(TextInserts(2, {"lost"})), IsOk());
     ASSERT_THAT(writer->EndStripe(), IsOk());
   }
   EXPECT_EQ(Lengths(files.side).back(), flushed);
@@ -123,7 +123,7 @@ TEST(StreamingAcidWriter, LeavesNothingWithoutAFlush) {
   {
     SKEP_ASSERT_OK_AND_ASSIGN(const auto writer,
                               CreateStreamingAcidWriter(fs, files.data, files.side, Columns(), {}));
-    ASSERT_THAT(writer->Append(Inserts(1, {"a"})), IsOk());
+    ASSERT_THAT(writer->Append(TextInserts(1, {"a"})), IsOk());
     EXPECT_THAT(CreateStreamingAcidWriter(fs, files.data, files.side, Columns(), {}).status(),
                 HasReason(ErrorReason::kAlreadyExists));
   }

@@ -23,7 +23,7 @@ const std::map<std::string, std::string>& Refused() {
   return kRefused;
 }
 
-absl::StatusOr<std::unique_ptr<fs::RandomAccessFile>> Open(const std::string& path) {
+absl::StatusOr<std::unique_ptr<fs::RandomAccessFile>> TailOpen(const std::string& path) {
   return fs::PosixFileSystem().OpenForRead(path);
 }
 
@@ -139,7 +139,7 @@ TEST(ReadTail, AgreesWithTheRecordedTailOfEveryFixture) {
   for (const json& expected : ::skep::testing::ReadJsonLines(Fixture("orc-tails.jsonl"))) {
     const std::string name = expected["file"].get<std::string>();
     SCOPED_TRACE(name);
-    SKEP_ASSERT_OK_AND_ASSIGN(const auto file, Open(Fixture(name)));
+    SKEP_ASSERT_OK_AND_ASSIGN(const auto file, TailOpen(Fixture(name)));
     const absl::StatusOr<Tail> tail = ReadTail(*file, file->size());
     if (const auto refused = Refused().find(name); refused != Refused().end()) {
       EXPECT_THAT(tail, HasReason(ErrorReason::kNotSupported));

@@ -19,14 +19,14 @@ namespace {
 
 using Random = std::mt19937_64;
 
-void Must(const arrow::Status& status) { SKEP_CHECK(status.ok()); }
+void MustBuild(const arrow::Status& status) { SKEP_CHECK(status.ok()); }
 template <class T>
-T Must(arrow::Result<T> result) {
+T MustBuild(arrow::Result<T> result) {
   SKEP_CHECK(result.ok());
   return *std::move(result);
 }
 
-std::shared_ptr<arrow::DataType> RandomType(Random& random, int depth) {
+std::shared_ptr<arrow::DataType> RandomArrowType(Random& random, int depth) {
   switch (Below(random, depth > 0 ? 14 : 11)) {
     case 0:
       return arrow::boolean();
@@ -53,13 +53,13 @@ std::shared_ptr<arrow::DataType> RandomType(Random& random, int depth) {
       return arrow::decimal128(precision, static_cast<int32_t>(Below(random, precision + 1)));
     }
     case 11:
-      return arrow::list(RandomType(random, depth - 1));
+      return arrow::list(RandomArrowType(random, depth - 1));
     case 12:
-      return arrow::map(arrow::int32(), RandomType(random, depth - 1));
+      return arrow::map(arrow::int32(), RandomArrowType(random, depth - 1));
     default: {
       arrow::FieldVector fields;
       for (int64_t i = Below(random, 3); i >= 0; --i) {
-        fields.push_back(arrow::field("f" + std::to_string(i), RandomType(random, depth - 1)));
+        fields.push_back(arrow::field("f" + std::to_string(i), RandomArrowType(random, depth - 1)));
       }
       return arrow::struct_(std::move(fields));
     }
@@ -96,29 +96,30 @@ class Values {
     if (null) return AppendNull(builder);
     switch (builder->type()->id()) {
       case arrow::Type::BOOL:
-        return Must(As<arrow::BooleanBuilder>(builder)->Append(Below(random_, 3) == 0));
+        return MustBuild(As<arrow::BooleanBuilder>(builder)->Append(Below(random_, 3) == 0));
       case arrow::Type::INT8:
-        return Must(As<arrow::Int8Builder>(builder)->Append(static_cast<int8_t>(integers_.Next())));
+        return MustBuild(
+            As<arrow::Int8Builder>(builder)->Append(static_cast<int8_t>(integers_.Next())));
       case arrow::Type::INT16:
-        return Must(
+        return MustBuild(
             As<arrow::Int16Builder>(builder)->Append(static_cast<int16_t>(integers_.Next())));
       case arrow::Type::INT32:
-        return Must(
+        return MustBuild(
             As<arrow::Int32Builder>(builder)->Append(static_cast<int32_t>(integers_.Next())));
       case arrow::Type::INT64:
-        return Must(As<arrow::Int64Builder>(builder)->Append(integers_.Next()));
+        return MustBuild(As<arrow::Int64Builder>(builder)->Append(integers_.Next()));
       case arrow::Type::DATE32:
-        return Must(As<arrow::Date32Builder>(builder)->Append(
+        return MustBuild(As<arrow::Date32Builder>(builder)->Append(
             static_cast<int32_t>(Below(random_, 3'600'000) - 700'000)));
       case arrow::Type::FLOAT:
-        return Must(As<arrow::FloatBuilder>(builder)->Append(static_cast<float>(Real())));
+        return MustBuild(As<arrow::FloatBuilder>(builder)->Append(static_cast<float>(Real())));
       case arrow::Type::DOUBLE:
-        return Must(As<arrow::DoubleBuilder>(builder)->Append(Real()));
+        return MustBuild(As<arrow::DoubleBuilder>(builder)->Append(Real()));
       case arrow::Type::STRING:
       case arrow::Type::BINARY:
-        return Must(As<arrow::BinaryBuilder>(builder)->Append(Text()));
+        return MustBuild(As<arrow::BinaryBuilder>(builder)->Append(Text()));
       case arrow::Type::DECIMAL128:
-        return Must(As<arrow::Decimal128Builder>(builder)->Append(Decimal(*builder->type())));
+        return MustBuild(As<arrow::Decimal128Builder>(builder)->Append(Decimal(*builder->type())));
       default:
         return AppendNested(builder);
     }
@@ -131,15 +132,15 @@ class Values {
   }
 
   static void AppendNull(arrow::ArrayBuilder* builder) {
-    if (builder->type()->id() != arrow::Type::STRUCT) return Must(builder->AppendNull());
+    if (builder->type()->id() != arrow::Type::STRUCT) return MustBuild(builder->AppendNull());
     auto* structs = As<arrow::StructBuilder>(builder);
-    Must(structs->Append(false));
+    MustBuild(structs->Append(false));
     for (int i = 0; i < structs->num_fields(); ++i) AppendNull(structs->field_builder(i));
   }
 
   void AppendNested(arrow::ArrayBuilder* builder) {
     if (auto* structs = dynamic_cast<arrow::StructBuilder*>(builder)) {
-      Must(structs->Append());
+      MustBuild(structs->Append());
       for (int i = 0; i < structs->num_fields(); ++i) {
         children_[static_cast<size_t>(i)].Append(structs->field_builder(i));
       }
@@ -147,7 +148,7 @@ class Values {
     }
     const int64_t count = Below(random_, 10) == 0 ? Below(random_, 30) : Below(random_, 3);
     if (auto* maps = dynamic_cast<arrow::MapBuilder*>(builder)) {
-      Must(maps->Append());
+      MustBuild(maps->Append());
       for (int64_t i = 0; i < count; ++i) {
         children_[0].Append(maps->key_builder());
         children_[1].Append(maps->item_builder());
@@ -155,7 +156,7 @@ class Values {
       return;
     }
     auto* lists = As<arrow::ListBuilder>(builder);
-    Must(lists->Append());
+    MustBuild(lists->Append());
     for (int64_t i = 0; i < count; ++i) children_[0].Append(lists->value_builder());
   }
 
@@ -186,7 +187,7 @@ class Values {
     const auto digits = 1 + Below(random_, decimal.precision());
     std::string text = Below(random_, 2) == 0 ? "-" : "";
     for (int64_t i = 0; i < digits; ++i) text += static_cast<char>('0' + Below(random_, 10));
-    return Must(arrow::Decimal128::FromString(text));
+    return MustBuild(arrow::Decimal128::FromString(text));
   }
 
   Random& random_;
@@ -203,12 +204,12 @@ std::shared_ptr<arrow::RecordBatch> PlainRows(Random& random, int64_t rows) {
   arrow::FieldVector fields;
   arrow::ArrayVector columns;
   for (int64_t c = Below(random, 4); c >= 0; --c) {
-    const auto type = RandomType(random, 2);
+    const auto type = RandomArrowType(random, 2);
     fields.push_back(arrow::field("c" + std::to_string(c), type));
-    const std::unique_ptr<arrow::ArrayBuilder> builder = Must(arrow::MakeBuilder(type));
+    const std::unique_ptr<arrow::ArrayBuilder> builder = MustBuild(arrow::MakeBuilder(type));
     Values values(random, *type);
     for (int64_t i = 0; i < rows; ++i) values.Append(builder.get());
-    columns.push_back(Must(builder->Finish()));
+    columns.push_back(MustBuild(builder->Finish()));
   }
   return arrow::RecordBatch::Make(arrow::schema(std::move(fields)), rows, std::move(columns));
 }

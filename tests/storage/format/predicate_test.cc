@@ -33,8 +33,8 @@ const std::vector<Column>& Columns() {
 }
 
 template <class Builder, class Value>
-std::shared_ptr<arrow::Array> Values(Builder builder,
-                                     const std::vector<std::optional<Value>>& values) {
+std::shared_ptr<arrow::Array> ArrayOfValues(Builder builder,
+                                            const std::vector<std::optional<Value>>& values) {
   for (const auto& value : values)
     EXPECT_TRUE((value ? builder.Append(*value) : builder.AppendNull()).ok());
   return *builder.Finish();
@@ -49,20 +49,23 @@ std::shared_ptr<arrow::RecordBatch> Rows() {
     return fields;
   };
   arrow::ArrayVector arrays{
-      Values<arrow::Int32Builder, int32_t>(arrow::Int32Builder(), {1, 2, kNull, 3}),
-      Values<arrow::StringBuilder, std::string>(arrow::StringBuilder(), {"a", "b", "c", kNull}),
-      Values<arrow::StringBuilder, std::string>(arrow::StringBuilder(), {"x", "y z", kNull, ""}),
-      Values<arrow::Date32Builder, int32_t>(arrow::Date32Builder(), {0, 1, kNull, 2932896}),
-      Values<arrow::TimestampBuilder, int64_t>(
+      ArrayOfValues<arrow::Int32Builder, int32_t>(arrow::Int32Builder(), {1, 2, kNull, 3}),
+      ArrayOfValues<arrow::StringBuilder, std::string>(arrow::StringBuilder(),
+                                                       {"a", "b", "c", kNull}),
+      ArrayOfValues<arrow::StringBuilder, std::string>(arrow::StringBuilder(),
+                                                       {"x", "y z", kNull, ""}),
+      ArrayOfValues<arrow::Date32Builder, int32_t>(arrow::Date32Builder(), {0, 1, kNull, 2932896}),
+      ArrayOfValues<arrow::TimestampBuilder, int64_t>(
           arrow::TimestampBuilder(arrow::timestamp(arrow::TimeUnit::NANO),
                                   arrow::default_memory_pool()),
           {0, 1, kNull, -1}),
-      Values<arrow::Decimal128Builder, arrow::Decimal128>(
+      ArrayOfValues<arrow::Decimal128Builder, arrow::Decimal128>(
           arrow::Decimal128Builder(arrow::decimal128(6, 2)),
           {arrow::Decimal128(150), arrow::Decimal128(-150), kNull, arrow::Decimal128(0)}),
-      Values<arrow::FloatBuilder, float>(
+      ArrayOfValues<arrow::FloatBuilder, float>(
           arrow::FloatBuilder(), {1.1F, std::numeric_limits<float>::quiet_NaN(), kNull, -1.0F}),
-      Values<arrow::BooleanBuilder, bool>(arrow::BooleanBuilder(), {true, false, kNull, true})};
+      ArrayOfValues<arrow::BooleanBuilder, bool>(arrow::BooleanBuilder(),
+                                                 {true, false, kNull, true})};
   arrow::FieldVector fields = names(Columns());
   for (size_t i = 0; i < arrays.size(); ++i) fields[i] = fields[i]->WithType(arrays[i]->type());
   return *ToVocabulary(*arrow::RecordBatch::Make(arrow::schema(fields), 4, arrays), Columns());

@@ -28,8 +28,8 @@ using skep::testing::ManualExecutor;
 using skep::testing::RandomEffects;
 using skep::testing::TempDir;
 
-constexpr int kUnits = 14;
-constexpr uint64_t kSeed = 5;
+constexpr int kLogFaultUnits = 14;
+constexpr uint64_t kLogFaultSeed = 5;
 
 // A store on a disk that fails and loses power.
 struct Machine : SimStore {
@@ -55,8 +55,8 @@ struct Machine : SimStore {
     last = opened.status();
     if (!last.ok()) return;
     store = *std::move(opened);
-    RandomEffects random(kSeed);
-    for (int i = 0; i < kUnits; ++i) {
+    RandomEffects random(kLogFaultSeed);
+    for (int i = 0; i < kLogFaultUnits; ++i) {
       const Effects unit = random.NextUnit(4);
       last = store->Append(unit);
       const ErrorReason reason = ReasonOf(last);
@@ -83,7 +83,7 @@ struct Machine : SimStore {
   }
 };
 
-struct Fault {
+struct InjectedLogFault {
   std::string name;
   std::function<void(Machine&, int nth)> plan;
   std::function<bool(Machine&)> fired;
@@ -96,10 +96,10 @@ absl::Status DiskError(const char* name) {
                    {{"errno", error}});
 }
 
-Fault OfFs(const std::string& name,
-           std::optional<DiskCall> call,
-           const char* error,
-           FaultSpan span) {
+InjectedLogFault OfFs(const std::string& name,
+                      std::optional<DiskCall> call,
+                      const char* error,
+                      FaultSpan span) {
   return {name + error + (span == FaultSpan::kOnce ? "Once" : "FromThere"),
           [=](Machine& machine, int nth) {
             machine.log.faults().Fail(call, nth, DiskError(error), span);
@@ -107,18 +107,18 @@ Fault OfFs(const std::string& name,
           [](Machine& machine) { return machine.log.faults().fired(); }};
 }
 
-Fault OfTables(const std::string& name, VfsCall call, int code, FaultSpan span) {
+InjectedLogFault OfTables(const std::string& name, VfsCall call, int code, FaultSpan span) {
   return {name + (span == FaultSpan::kOnce ? "Once" : "FromThere"),
           [=](Machine& machine, int nth) { machine.vfs.faults().Fail(call, nth, code, span); },
           [](Machine& machine) { return machine.vfs.faults().fired(); }};
 }
 
-class LogFault : public ::testing::TestWithParam<Fault> {};
+class LogFault : public ::testing::TestWithParam<InjectedLogFault> {};
 
 // Fails the nth such call for n = 1, 2, … until a run meets no failure; each time all the ways in
 // which it may end.
 TEST_P(LogFault, IsToldHonestly) {
-  const Fault& fault = GetParam();
+  const InjectedLogFault& fault = GetParam();
   int met = 0;
   for (int nth = 1;; nth += nth < 4 ? 1 : skep::testing::LoopStep(std::max(7, nth / 2))) {
     SCOPED_TRACE(nth);
@@ -145,7 +145,7 @@ TEST_P(LogFault, IsToldHonestly) {
       machine.ExpectKept(image.path(),
                          "after a power cut " + std::to_string(static_cast<int>(unsynced)));
       if (!fired) {
-        EXPECT_EQ(machine.acknowledged, kUnits);
+        EXPECT_EQ(machine.acknowledged, kLogFaultUnits);
       }
     }
     if (HasFatalFailure() || HasNonfatalFailure()) return;

@@ -25,7 +25,7 @@ using skep::testing::TempDir;
 using ::testing::HasSubstr;
 
 const SegmentHeader kHeader{7, 3, 0xfeedfacecafebeef};
-constexpr int kUnits = 6;
+constexpr int kSegmentUnits = 6;
 
 // A segment of an earlier life (whole records of another salt), the units of this one, `room` bytes
 // behind them.
@@ -40,7 +40,7 @@ Segment MakeSegment(size_t room) {
   RecordWriter writer;
   std::string stale;
   segment.bytes = EncodeSegmentHeader(kHeader);
-  for (int i = 0; i < kUnits; ++i) {
+  for (int i = 0; i < kSegmentUnits; ++i) {
     EXPECT_THAT(writer.Encode(random.NextUnit(1 + i % 3)), IsOk());
     stale += writer.Seal(kHeader.salt ^ 1, CommitSeq(i));
     segment.bytes += writer.Seal(kHeader.salt, CommitSeq(i));
@@ -74,7 +74,7 @@ TEST(Segment, HoldsItsUnits) {
   const Segment segment = MakeSegment(400);
   const auto records = Scan(segment.bytes);
   ASSERT_THAT(records, IsOk());
-  EXPECT_EQ(records->size(), static_cast<size_t>(kUnits));
+  EXPECT_EQ(records->size(), static_cast<size_t>(kSegmentUnits));
   ExpectPrefix(*records, segment);
   EXPECT_THAT(Scan(EncodeSegmentHeader(kHeader) + std::string(5000, '\0')),
               skep::testing::IsOkAndHolds(::testing::IsEmpty()));
@@ -82,8 +82,8 @@ TEST(Segment, HoldsItsUnits) {
 
 TEST(Segment, EndsAtATornUnit) {
   const Segment segment = MakeSegment(400);
-  const size_t last_begin = segment.ends[kUnits - 2];
-  const size_t last_end = segment.ends[kUnits - 1];
+  const size_t last_begin = segment.ends[kSegmentUnits - 2];
+  const size_t last_end = segment.ends[kSegmentUnits - 1];
   for (size_t cut = last_begin; cut < last_end; ++cut) {
     SCOPED_TRACE(cut);
     std::string torn = segment.bytes;
@@ -92,7 +92,7 @@ TEST(Segment, EndsAtATornUnit) {
     ASSERT_THAT(records, IsOk());
     ExpectPrefix(*records, segment);
     // Zeros up to the alignment are not looked at.
-    EXPECT_GE(records->size() + 1, static_cast<size_t>(kUnits));
+    EXPECT_GE(records->size() + 1, static_cast<size_t>(kSegmentUnits));
   }
 }
 
@@ -124,7 +124,7 @@ TEST(Segment, TellsOfALastUnitThatIsNotWhole) {
       return FindBrokenTail(bytes, header, *records, records->back().header.seq);
     };
     EXPECT_EQ(tail(segment.bytes), std::nullopt);
-    const size_t begin = segment.ends[kUnits - 2];
+    const size_t begin = segment.ends[kSegmentUnits - 2];
     // Every byte of it that any checksum covers.
     const auto last = ScanSegment(segment.bytes, header, "/d/f")->back();
     const size_t size = kRecordHeaderSize + last.header.body_length;
@@ -142,7 +142,7 @@ TEST(Segment, TellsOfALastUnitThatIsNotWhole) {
 TEST(Segment, DamageBeforeTheLastUnitIsNoEnd) {
   const Segment segment = MakeSegment(400);
   size_t begin = kSegmentHeaderSize;
-  for (int i = 0; i + 1 < kUnits; ++i) {
+  for (int i = 0; i + 1 < kSegmentUnits; ++i) {
     std::string damaged = segment.bytes;
     damaged[begin + kRecordHeaderSize] ^= 1;
     const absl::Status status = Scan(damaged).status();
@@ -175,7 +175,7 @@ TEST(Segment, AnyChangeIsFoundOrEndsTheLog) {
       ++refused;
       return;
     }
-    if (records->size() < kUnits) ++shorter;
+    if (records->size() < kSegmentUnits) ++shorter;
     ExpectPrefix(*records, segment);
   };
   for (size_t at = 0; at < segment.bytes.size(); ++at) {
@@ -284,7 +284,7 @@ TEST(Segment, FilesAreFoundByNumber) {
 
 TEST(Segment, TakesNoTwoDamagedUnitsForATornOne) {
   Segment segment = MakeSegment(400);
-  for (const size_t before : {kUnits - 3, kUnits - 2})
+  for (const size_t before : {kSegmentUnits - 3, kSegmentUnits - 2})
     segment.bytes[segment.ends[before] + kRecordHeaderSize] ^= 1;
   EXPECT_THAT(Scan(segment.bytes), HasReason(ErrorReason::kCorruptStore));
 }

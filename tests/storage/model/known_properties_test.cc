@@ -13,7 +13,7 @@ using testing::HasReason;
 using ::testing::HasSubstr;
 using testing::IsOk;
 
-struct Case {
+struct KnownPropertiesCase {
   const char* name;
   const char* value;
   const char* allowed;  // what the refusal says; nullptr: taken
@@ -22,7 +22,7 @@ struct Case {
 TEST(KnownProperties, TakeTheirValuesOnly) {
   constexpr char kBooleans[] = "it takes true or false";
   constexpr char kCompressions[] = "it takes none, zlib, snappy, lzo, lz4 or zstd";
-  const Case cases[] = {
+  const KnownPropertiesCase cases[] = {
       {"orc.compress", "ZLIB", nullptr},
       {"ORC.Compress", " zstd ", nullptr},
       {"orc.compress", "", nullptr},
@@ -58,7 +58,7 @@ TEST(KnownProperties, TakeTheirValuesOnly) {
       {"orc.compression", "FOO", nullptr},  // nobody's here
       {"comment", "orc.compress=FOO", nullptr},
   };
-  for (const Case& c : cases) {
+  for (const KnownPropertiesCase& c : cases) {
     SCOPED_TRACE(std::string(c.name) + "=" + c.value);
     const absl::Status status = CheckPropertyValues({{"note", "x"}, {c.name, c.value}});
     if (c.allowed == nullptr) {

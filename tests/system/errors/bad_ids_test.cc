@@ -10,9 +10,9 @@ namespace {
 using ::skep::testing::IsOk;
 using ::testing::HasSubstr;
 
-constexpr char kFull[] = R"({"database":"d","table":"full"})";
+constexpr char kFullTable[] = R"({"database":"d","table":"full"})";
 
-std::string Quoted(const std::string& text) { return "\"" + text + "\""; }
+std::string QuotedId(const std::string& text) { return "\"" + text + "\""; }
 
 // A method that takes a transaction's id, and what it says of one that has ended (kUnspecified:
 // nothing against it).
@@ -28,8 +28,8 @@ std::vector<TxnCall> TxnCalls() {
   constexpr ErrorReason kFine = ErrorReason::kUnspecified;
   constexpr ErrorReason kCommitted = ErrorReason::kTxnAlreadyCommitted;
   constexpr ErrorReason kAborted = ErrorReason::kTxnAborted;
-  const std::string table = std::string(R"({"txnId":"$ID","table":)") + kFull;
-  const std::string name = std::string(R"({"txnId":"$ID","name":)") + kFull + "}";
+  const std::string table = std::string(R"({"txnId":"$ID","table":)") + kFullTable;
+  const std::string name = std::string(R"({"txnId":"$ID","name":)") + kFullTable + "}";
   return {
       {"TransactionService.GetTransaction", R"({"txnId":"$ID"})", kFine, kFine},
       {"TransactionService.CommitTransaction", R"({"txnId":"$ID"})", kFine, kAborted},
@@ -45,11 +45,11 @@ std::vector<TxnCall> TxnCalls() {
        kAborted,
        true},
       {"TableService.AllocateWriteIds",
-       std::string(R"({"txnIds":["$ID"],"table":)") + kFull + "}",
+       std::string(R"({"txnIds":["$ID"],"table":)") + kFullTable + "}",
        kCommitted,
        kAborted},
       {"TableService.GetValidWriteIds",
-       std::string(R"({"txnId":"$ID","tables":[)") + kFull + "]}",
+       std::string(R"({"txnId":"$ID","tables":[)") + kFullTable + "]}",
        kCommitted,
        kAborted},
       {"TableService.GetTable", name, kCommitted, kAborted, true},
@@ -178,8 +178,8 @@ TEST_F(BadInputTest, NamesOfTables) {
       "", "..", "a/b", "a b", "a.b", "t\\u0001", "\\u0000", "t\u00e9", std::string(129, 'x')};
   for (const auto& [method, request] : calls) {
     for (const std::string& name : bad) {
-      for (const std::string& both : {R"({"database":"d","table":)" + Quoted(name) + "}",
-                                      R"({"table":"t","database":)" + Quoted(name) + "}"}) {
+      for (const std::string& both : {R"({"database":"d","table":)" + QuotedId(name) + "}",
+                                      R"({"table":"t","database":)" + QuotedId(name) + "}"}) {
         ExpectRefused(
             {"bad name", method, WithId(request, both), ErrorReason::kInvalidRequest, "field"});
       }
@@ -200,7 +200,7 @@ TEST_F(BadInputTest, NamesOfPartitions) {
   auto txn = session_->Begin();
   ASSERT_THAT(txn, IsOk());
   const std::string id = (*txn)->id().ToString();
-  const std::string table = std::string(R"({"table":)") + kFull;
+  const std::string table = std::string(R"({"table":)") + kFullTable;
   const std::vector<std::pair<std::string, std::string>> calls = {
       {"TableService.ListDirectories", table + R"(,"partition":$ID})"},
       {"AdminService.ExplainCompaction", table + R"(,"partition":$ID})"},
@@ -213,7 +213,7 @@ TEST_F(BadInputTest, NamesOfPartitions) {
            R"(","components":[{"resource":{"database":"d","table":"full","partition":$ID},)"
            R"("kind":"LOCK_KIND_SHARED_READ"}]})"},
       {"TransactionService.CommitTransaction",
-       R"({"txnId":")" + id + R"(","writeSet":[{"table":)" + kFull +
+       R"({"txnId":")" + id + R"(","writeSet":[{"table":)" + kFullTable +
            R"(,"writes":[{"partition":$ID}]}]})"},
   };
   for (const auto& [method, request] : calls) {
@@ -228,7 +228,7 @@ TEST_F(BadInputTest, NamesOfPartitions) {
                                    "p=" + std::string(5000, 'x')}) {
       ExpectRefused({"bad partition",
                      method,
-                     WithId(request, Quoted(bad)),
+                     WithId(request, QuotedId(bad)),
                      ErrorReason::kInvalidRequest,
                      "field"});
     }

@@ -13,7 +13,7 @@
 namespace skep::sql {
 namespace {
 
-using Kind = Expression::Kind;
+using ExpressionKind = Expression::Kind;
 
 bool HasSubquery(const Expression& value) {
   return value.query != nullptr || std::ranges::any_of(value.arguments, HasSubquery);
@@ -21,7 +21,8 @@ bool HasSubquery(const Expression& value) {
 
 // Appends a text that equal expressions share. False if it is no constant.
 bool DescribeConstant(const Expression& value, std::string& text) {
-  if (value.kind == Kind::kName || value.kind == Kind::kStar || value.query != nullptr)
+  if (value.kind == ExpressionKind::kName || value.kind == ExpressionKind::kStar ||
+      value.query != nullptr)
     return false;
   text += fmt::format("{} {} {}:{}",
                       static_cast<int>(value.kind),
@@ -49,11 +50,11 @@ std::optional<std::vector<PartitionTerm>> TermsOf(const Insert& insert,
     const bool is_named = named != insert.columns.end();
     if (is_named ? index >= row.size() : unnamed == row.rend()) return std::nullopt;
     Expression value = is_named ? row[index] : *unnamed++;
-    if (value.kind == Kind::kNull)
-      value = {.kind = Kind::kLiteral,
+    if (value.kind == ExpressionKind::kNull)
+      value = {.kind = ExpressionKind::kLiteral,
                .text = std::string(kDefaultPartitionValue),
                .type = {TypeKind::kString}};
-    terms.push_back({{.kind = Kind::kName, .text = key->name}, "=", std::move(value)});
+    terms.push_back({{.kind = ExpressionKind::kName, .text = key->name}, "=", std::move(value)});
   }
   return terms;
 }

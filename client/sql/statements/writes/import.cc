@@ -176,8 +176,8 @@ class Importer {
   }
 
   // So an IMPORT that is repeated doubles no row.
-  absl::Status CheckHasNoRows(const client::TableInfo& table,
-                              const std::set<std::string>& partitions) const {
+  absl::Status CheckTargetIsEmpty(const client::TableInfo& table,
+                                  const std::set<std::string>& partitions) const {
     SKEP_ASSIGN_OR_RETURN(const auto core, context_.CoreOf(table));
     for (const client::ExportedPartition& exported : rows_.partitions) {
       const std::string name = NormalizePartitionName(exported.name, rows_.partition_columns);
@@ -206,7 +206,7 @@ class Importer {
     std::set<std::string> partitions;
     for (const std::string& name : listed)
       partitions.insert(NormalizePartitionName(name, rows_.partition_columns));
-    SKEP_RETURN_IF_ERROR(CheckHasNoRows(table, partitions));
+    SKEP_RETURN_IF_ERROR(CheckTargetIsEmpty(table, partitions));
     if (manifest_) {
       SKEP_RETURN_IF_ERROR(
           context_.At(source_offset_, client::VerifyExport(fs_, *manifest_, directory_)));

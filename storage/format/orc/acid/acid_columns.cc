@@ -11,7 +11,8 @@ namespace skep::orc {
 
 namespace {
 
-constexpr size_t kOperation = 0, kOriginal = 1, kBucket = 2, kRowId = 3, kCurrent = 4;
+constexpr size_t kOperationColumn = 0, kOriginalColumn = 1, kBucketColumn = 2, kRowIdColumn = 3,
+                 kCurrentColumn = 4;
 
 void Take(IntRun* run, size_t count) {
   run->first = static_cast<int64_t>(static_cast<uint64_t>(run->first) +
@@ -81,11 +82,11 @@ absl::Status AcidColumns::Fill(ColumnState& column, int64_t count, std::vector<T
 absl::Status AcidColumns::ReadValues(int64_t count, Batch* batch) {
   batch->runs.clear();
   SKEP_RETURN_IF_ERROR(CheckPresence(count));
-  SKEP_RETURN_IF_ERROR(Fill(columns_[kOperation], count, &batch->operation));
-  SKEP_RETURN_IF_ERROR(Fill(columns_[kOriginal], count, &batch->original_write_id));
-  SKEP_RETURN_IF_ERROR(Fill(columns_[kBucket], count, &batch->bucket));
-  SKEP_RETURN_IF_ERROR(Fill(columns_[kRowId], count, &batch->row_id));
-  return Fill(columns_[kCurrent], count, &batch->current_write_id);
+  SKEP_RETURN_IF_ERROR(Fill(columns_[kOperationColumn], count, &batch->operation));
+  SKEP_RETURN_IF_ERROR(Fill(columns_[kOriginalColumn], count, &batch->original_write_id));
+  SKEP_RETURN_IF_ERROR(Fill(columns_[kBucketColumn], count, &batch->bucket));
+  SKEP_RETURN_IF_ERROR(Fill(columns_[kRowIdColumn], count, &batch->row_id));
+  return Fill(columns_[kCurrentColumn], count, &batch->current_write_id);
 }
 
 absl::Status AcidColumns::ReadRuns(int64_t count, Batch* batch) {
@@ -98,17 +99,17 @@ absl::Status AcidColumns::ReadRuns(int64_t count, Batch* batch) {
         SKEP_ASSIGN_OR_RETURN(column.run, column.values.NextRun(SIZE_MAX));
       }
       // Only row ids may count; what else does is taken row by row.
-      const bool counts = column.run.step != 0 && &column != &columns_[kRowId];
+      const bool counts = column.run.step != 0 && &column != &columns_[kRowIdColumn];
       take = std::min(take, counts ? size_t{1} : column.run.count);
     }
     AcidRun next;
     next.length = static_cast<int64_t>(take);
-    next.operation = static_cast<int32_t>(columns_[kOperation].run.first);
-    next.original_write_id = columns_[kOriginal].run.first;
-    next.bucket = static_cast<int32_t>(columns_[kBucket].run.first);
-    next.row_id = columns_[kRowId].run.first;
-    next.row_id_step = take > 1 ? columns_[kRowId].run.step : 0;
-    next.current_write_id = columns_[kCurrent].run.first;
+    next.operation = static_cast<int32_t>(columns_[kOperationColumn].run.first);
+    next.original_write_id = columns_[kOriginalColumn].run.first;
+    next.bucket = static_cast<int32_t>(columns_[kBucketColumn].run.first);
+    next.row_id = columns_[kRowIdColumn].run.first;
+    next.row_id_step = take > 1 ? columns_[kRowIdColumn].run.step : 0;
+    next.current_write_id = columns_[kCurrentColumn].run.first;
     for (ColumnState& column : columns_) Take(&column.run, take);
     done += next.length;
     if (!batch->runs.empty() && Continues(batch->runs.back(), next)) {

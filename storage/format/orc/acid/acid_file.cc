@@ -24,7 +24,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr std::string_view kMagic = "ORC";
 constexpr uint32_t kFirstTableColumn = kRowField + 2;  // the root, the fields before, `row`
 constexpr uint64_t kMostBlock = (1 << 23) - 1;         // what a chunk's header can say
 

@@ -11,7 +11,7 @@ namespace skep::orc {
 
 namespace {
 
-const std::string* Find(const Tail& tail, std::string_view key) {
+const std::string* FindMetadata(const Tail& tail, std::string_view key) {
   const auto at = tail.user_metadata.find(std::string(key));
   return at == tail.user_metadata.end() ? nullptr : &at->second;
 }
@@ -19,7 +19,7 @@ const std::string* Find(const Tail& tail, std::string_view key) {
 }  // namespace
 
 std::optional<std::vector<AcidKey>> KeyIndexOf(const Tail& tail) {
-  const std::string* text = Find(tail, kKeyIndexEntry);
+  const std::string* text = FindMetadata(tail, kKeyIndexEntry);
   if (text == nullptr) return std::nullopt;
   std::vector<AcidKey> keys;
   for (const std::string_view part : SplitText(*text, ';')) {
@@ -36,7 +36,7 @@ std::optional<std::vector<AcidKey>> KeyIndexOf(const Tail& tail) {
 }
 
 std::optional<AcidStats> AcidStatsOf(const Tail& tail) {
-  const std::string* text = Find(tail, kAcidStatsEntry);
+  const std::string* text = FindMetadata(tail, kAcidStatsEntry);
   if (text == nullptr) return std::nullopt;
   const std::optional<std::vector<int64_t>> numbers = ParseInt64List(*text, ',', 3);
   if (!numbers) return std::nullopt;

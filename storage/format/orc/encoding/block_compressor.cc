@@ -17,7 +17,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr size_t kHeaderBytes = 3;
 // Measured on ACID rows: what a level more gains in size, one less gains in time several times
 // over.
 constexpr int kZlibLevel = 1;
@@ -25,10 +24,10 @@ constexpr int kZstdLevel = 1;
 
 void AppendHeader(size_t length, bool stored, std::string* out) {
   const auto word = static_cast<uint32_t>(length << 1 | (stored ? 1 : 0));
-  const char bytes[kHeaderBytes] = {static_cast<char>(word & 0xff),
-                                    static_cast<char>(word >> 8 & 0xff),
-                                    static_cast<char>(word >> 16 & 0xff)};
-  out->append(bytes, kHeaderBytes);
+  const char bytes[kChunkHeaderBytes] = {static_cast<char>(word & 0xff),
+                                         static_cast<char>(word >> 8 & 0xff),
+                                         static_cast<char>(word >> 16 & 0xff)};
+  out->append(bytes, kChunkHeaderBytes);
 }
 
 // ISA-L takes a third of libdeflate's time for about the same size, except on small blocks.

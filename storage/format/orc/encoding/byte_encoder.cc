@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kMinRun = 3, kMaxRun = 130, kMaxLiterals = 128;
 // A shorter run joins the bytes before it.
-constexpr size_t kWorthARun = 32;
+constexpr size_t kBytesWorthARun = 32;
 
 constexpr auto kReversed = [] {
   std::array<uint8_t, 256> table{};
@@ -47,7 +47,7 @@ void ByteEncoder::Add(const uint8_t* bytes, size_t count) {
 
 void ByteEncoder::AddRun(uint8_t byte, size_t count) {
   while (count > 0) {
-    if (run_count_ == 0 && pending_ > 0 && count < kWorthARun) {
+    if (run_count_ == 0 && pending_ > 0 && count < kBytesWorthARun) {
       const size_t part = std::min(count, kBuffer - pending_);
       std::memset(buffer_.data() + pending_, byte, part);
       pending_ += part;

@@ -15,13 +15,11 @@ namespace skep::orc {
 
 namespace {
 
-constexpr size_t kHeaderBytes = 3;
 // Stored bytes are read a block at a time, within these bounds.
 constexpr size_t kLeastReadAhead = 16 << 10, kMostReadAhead = 256 << 10;
 // What a decoding step leaves unread in front of new bytes is less than a run: buffers that have
 // room for it need not grow again.
 constexpr size_t kRest = 8 << 10;
-constexpr uint64_t kBestDeflate = 1032;
 // So many stored bytes are read to where they are wanted, past the window.
 constexpr size_t kWorthOwnRead = 64 << 10;
 
@@ -152,13 +150,13 @@ void ByteStream::LogChunk(size_t size, std::string_view compressed) {
 
 // Adds the next chunk to the window.
 absl::Status ByteStream::AppendChunk() {
-  SKEP_RETURN_IF_ERROR(NeedInput(kHeaderBytes));
+  SKEP_RETURN_IF_ERROR(NeedInput(kChunkHeaderBytes));
   const Position position{fetched_ - input_available(), 0};
   const uint32_t header = input_at_[0] | static_cast<uint32_t>(input_at_[1]) << 8 |
                           static_cast<uint32_t>(input_at_[2]) << 16;
   const size_t length = header >> 1;
-  SKEP_RETURN_IF_ERROR(NeedInput(kHeaderBytes + length));
-  input_at_ += kHeaderBytes;
+  SKEP_RETURN_IF_ERROR(NeedInput(kChunkHeaderBytes + length));
+  input_at_ += kChunkHeaderBytes;
   const std::string_view body(reinterpret_cast<const char*>(input_at_), length);
   const size_t used = available();
   if ((header & 1) != 0) {
@@ -179,7 +177,7 @@ absl::Status ByteStream::AppendChunk() {
         Decompress(spec_.compression, body, block_.get() + used, most);
     if (!produced.ok()) return Bad(MessageOf(produced.status()));
     SetWindow(block_.get(), used + *produced);
-    LogChunk(*produced, {body.data() - kHeaderBytes, kHeaderBytes + length});
+    LogChunk(*produced, {body.data() - kChunkHeaderBytes, kChunkHeaderBytes + length});
   }
   marks_.push_back(Mark{used, position});
   input_at_ += length;
@@ -295,7 +293,7 @@ uint64_t ByteStream::MostLeft() const {
   if (!compressed()) return spec_.length - Tell().offset;
   const uint64_t stored = spec_.length - fetched_ + input_available();
   if (stored == 0) return available();
-  const uint64_t by_chunks = (stored / (kHeaderBytes + 1) + 1) * spec_.block_size;
+  const uint64_t by_chunks = (stored / (kChunkHeaderBytes + 1) + 1) * spec_.block_size;
   // The other codecs have blocks that no ratio bounds, or bounds beyond those of deflate.
   if (spec_.compression != Compression::kZlib) return available() + std::max(by_chunks, stored);
   return available() + std::min(std::max(by_chunks, stored), (stored + 1) * kBestDeflate);

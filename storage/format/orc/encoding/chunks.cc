@@ -10,7 +10,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr size_t kHeaderBytes = 3;
 
 struct ChunkHeader {
   size_t length = 0;
@@ -55,9 +54,9 @@ absl::StatusOr<std::string> DecodeSection(Compression compression,
   }
   std::string block;
   while (!section.empty()) {
-    if (section.size() < kHeaderBytes) return Truncated();
+    if (section.size() < kChunkHeaderBytes) return Truncated();
     const ChunkHeader header = ParseHeader(section);
-    section.remove_prefix(kHeaderBytes);
+    section.remove_prefix(kChunkHeaderBytes);
     if (header.length > section.size()) return Truncated();
     const std::string_view body = section.substr(0, header.length);
     section.remove_prefix(header.length);

@@ -8,7 +8,7 @@ namespace skep::orc {
 
 namespace {
 
-constexpr int kMostDigits = 38;
+constexpr int kMostTextDigits = 38;
 
 }  // namespace
 
@@ -19,7 +19,7 @@ int128_t LargestDecimal(int32_t digits) {
 }
 
 bool FitsDecimal(int128_t unscaled) {
-  static const int128_t kLargest = LargestDecimal(kMostDigits);
+  static const int128_t kLargest = LargestDecimal(kMostTextDigits);
   return unscaled >= -kLargest && unscaled <= kLargest;
 }
 

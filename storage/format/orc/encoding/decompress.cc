@@ -20,12 +20,10 @@ namespace skep::orc {
 
 namespace {
 
-// Bytes out of one byte in, at most: a deflate match of 258 bytes takes two bits, a length of lz4
-// grows by 255 with each byte.
-constexpr size_t kBestDeflate = 1032;
+// Bytes out of one byte in, at most: a length of lz4 grows by 255 with each byte.
 constexpr size_t kBestLz4 = 255;
 
-absl::Status Damaged(std::string_view codec) {
+absl::Status DamagedChunk(std::string_view codec) {
   return MakeError(ErrorReason::kCorruptFile, "damaged " + std::string(codec) + " block");
 }
 
@@ -39,7 +37,7 @@ absl::StatusOr<size_t> InflateWithIsal(std::string_view body, uint8_t* out, size
   state->avail_in = static_cast<uint32_t>(body.size());
   state->next_out = out;
   state->avail_out = static_cast<uint32_t>(capacity);
-  if (isal_inflate_stateless(state.get()) != ISAL_DECOMP_OK) return Damaged("zlib");
+  if (isal_inflate_stateless(state.get()) != ISAL_DECOMP_OK) return DamagedChunk("zlib");
   return state->total_out;
 }
 
@@ -56,7 +54,7 @@ absl::StatusOr<size_t> Inflate(std::string_view body, uint8_t* out, size_t capac
   size_t produced = 0;
   const libdeflate_result result = libdeflate_deflate_decompress(
       decompressor.get(), body.data(), body.size(), out, capacity, &produced);
-  if (result != LIBDEFLATE_SUCCESS) return Damaged("zlib");
+  if (result != LIBDEFLATE_SUCCESS) return DamagedChunk("zlib");
   return produced;
 }
 
@@ -68,7 +66,7 @@ absl::StatusOr<size_t> Unzstd(std::string_view body, uint8_t* out, size_t capaci
   if (context == nullptr) return MakeError(ErrorReason::kInternal, "zstd cannot start");
   const size_t produced =
       ZSTD_decompressDCtx(context.get(), out, capacity, body.data(), body.size());
-  if (ZSTD_isError(produced) != 0) return Damaged("zstd");
+  if (ZSTD_isError(produced) != 0) return DamagedChunk("zstd");
   return produced;
 }
 
@@ -76,7 +74,7 @@ absl::StatusOr<size_t> Unsnap(std::string_view body, uint8_t* out, size_t capaci
   size_t length = 0;
   if (!snappy::GetUncompressedLength(body.data(), body.size(), &length) || length > capacity ||
       !snappy::RawUncompress(body.data(), body.size(), reinterpret_cast<char*>(out))) {
-    return Damaged("snappy");
+    return DamagedChunk("snappy");
   }
   return length;
 }
@@ -87,7 +85,7 @@ absl::StatusOr<size_t> Unlzo(std::string_view body, uint8_t* out, size_t capacit
   size_t length = 0;
   const lzokay::EResult result = lzokay::decompress(
       reinterpret_cast<const uint8_t*>(guarded.data()), body.size(), out, capacity, length);
-  if (result != lzokay::EResult::Success) return Damaged("lzo");
+  if (result != lzokay::EResult::Success) return DamagedChunk("lzo");
   return length;
 }
 
@@ -128,7 +126,7 @@ absl::StatusOr<size_t> Decompress(Compression compression,
   }
   switch (compression) {
     case Compression::kNone:
-      if (body.size() > capacity) return Damaged("stored");
+      if (body.size() > capacity) return DamagedChunk("stored");
       std::memcpy(out, body.data(), body.size());
       return body.size();
     case Compression::kZlib:
@@ -143,7 +141,7 @@ absl::StatusOr<size_t> Decompress(Compression compression,
                                              reinterpret_cast<char*>(out),
                                              static_cast<int>(body.size()),
                                              static_cast<int>(capacity));
-      if (length < 0) return Damaged("lz4");
+      if (length < 0) return DamagedChunk("lz4");
       return static_cast<size_t>(length);
     }
     case Compression::kLzo:

@@ -12,6 +12,9 @@
 
 namespace skep::orc {
 
+// Bytes out of one byte in, at most: a deflate match of 258 bytes takes two bits.
+inline constexpr size_t kBestDeflate = 1032;
+
 // The most that a body can decompress to, never more than `block_size`: what to have room for.
 // A hostile header cannot make it larger than what the codec's best ratio allows.
 size_t MostDecompressed(Compression compression, std::string_view body, size_t block_size);

@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kMaxVarint = 10;
 // What a patched run has beside its values: header, base, patch list.
-constexpr size_t kMaxPatches = 31;
+constexpr size_t kPatchListCapacity = 31;
 
 // The smallest listed width that holds `bits`.
 uint32_t ClosestWidth(uint32_t bits) {
@@ -175,7 +175,8 @@ absl::StatusOr<IntRun> IntDecoder::NextRun(size_t most) {
 
 absl::StatusOr<size_t> IntDecoder::NextWholeRun(int64_t* values, std::string* bytes) {
   // More than any run takes, so the window stays in place.
-  SKEP_RETURN_IF_ERROR(stream_.Want((IntLiterals::kMost + 2 * kMaxPatches) * sizeof(int64_t)));
+  SKEP_RETURN_IF_ERROR(
+      stream_.Want((IntLiterals::kMost + 2 * kPatchListCapacity) * sizeof(int64_t)));
   const uint8_t* const begin = stream_.data();
   SKEP_ASSIGN_OR_RETURN(const size_t literals, OpenRun(values, IntLiterals::kMost));
   bytes->append(reinterpret_cast<const char*>(begin), stream_.data() - begin);
@@ -309,7 +310,7 @@ absl::StatusOr<size_t> IntDecoder::Patched(uint8_t first, int64_t* direct, size_
   const size_t base_bytes = static_cast<size_t>(third >> 5) + 1;
   const uint32_t patch_width = kPackedWidths[third & 31];
   const uint32_t gap_width = static_cast<uint32_t>(fourth >> 5) + 1;
-  const size_t patches = fourth & kMaxPatches;
+  const size_t patches = fourth & kPatchListCapacity;
   if (patches == 0) return stream_.Bad("a patched run without a patch");
   if (patch_width + gap_width > 64) {
     return stream_.Bad("a patched run with entries of more than 64 bits");
@@ -327,7 +328,7 @@ absl::StatusOr<size_t> IntDecoder::Patched(uint8_t first, int64_t* direct, size_
   int64_t* out = Target(count, direct, room);
   uint64_t* values = Unsigned(out);
   UnpackBits(in + base_bytes, width, count, values);
-  std::array<uint64_t, kMaxPatches> entries;
+  std::array<uint64_t, kPatchListCapacity> entries;
   UnpackBits(in + base_bytes + packed, entry_width, patches, entries.data());
   const uint64_t patch_mask = (1ULL << patch_width) - 1;  // patch_width < 64: gaps need a bit
   uint64_t position = 0;

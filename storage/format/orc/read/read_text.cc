@@ -20,7 +20,7 @@ namespace skep::orc {
 
 namespace {
 
-constexpr int64_t kMostBytes = std::numeric_limits<int32_t>::max();
+constexpr int64_t kMostTextBytes = std::numeric_limits<int32_t>::max();
 
 // Copies a value that is mostly short; both sides have slack behind them.
 void CopyShort(const uint8_t* from, size_t length, uint8_t* to) {
@@ -115,7 +115,7 @@ class TextReader : public ColumnReader {
       any |= static_cast<uint64_t>(lengths[i]);
       sum += static_cast<uint64_t>(lengths[i]);
     }
-    if (any > kMostBytes || sum > left) {
+    if (any > kMostTextBytes || sum > left) {
       return lengths_.stream().Bad("lengths of more than the stripe can hold");
     }
     return static_cast<int64_t>(sum);
@@ -123,7 +123,7 @@ class TextReader : public ColumnReader {
 
   // Before that many bytes are asked for: Arrow's offsets end at 2 GiB.
   absl::Status CheckTotal(int64_t bytes) const {
-    return bytes <= kMostBytes ? absl::OkStatus() : NewBuffer(bytes).status();
+    return bytes <= kMostTextBytes ? absl::OkStatus() : NewBuffer(bytes).status();
   }
 
   // The array of `values`, which have `lengths`; padded and cut unless they `fit` their type.

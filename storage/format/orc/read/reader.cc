@@ -108,18 +108,21 @@ bool MaySkip(const ReadOptions& options) {
   return options.predicate != nullptr || options.key_filters != nullptr;
 }
 
-const ColumnStatistics* At(const std::vector<ColumnStatistics>& statistics, uint32_t column) {
+const ColumnStatistics* StatisticsAt(const std::vector<ColumnStatistics>& statistics,
+                                     uint32_t column) {
   return column < statistics.size() ? &statistics[column] : nullptr;
 }
 
 bool AnyRowMayMatch(const OpenFile& file, const ReadOptions& options) {
-  const auto of_file = [&](uint32_t column) { return At(file.tail.file_statistics, column); };
+  const auto of_file = [&](uint32_t column) {
+    return StatisticsAt(file.tail.file_statistics, column);
+  };
   return !MaySkip(options) ||
          Ranges(file, StatisticsLevel::kFile, file.tail.rows, of_file).MayMatch(options);
 }
 
 template <class T>
-void Slice(const std::vector<T>& from, int64_t begin, int64_t end, std::vector<T>* to) {
+void CopySlice(const std::vector<T>& from, int64_t begin, int64_t end, std::vector<T>* to) {
   to->assign(from.begin() + begin, from.begin() + end);
 }
 
@@ -200,7 +203,7 @@ class Stream final : public BatchStream {
     return Ranges(*file_,
                   StatisticsLevel::kStripe,
                   tail.stripes[index].rows,
-                  [&](uint32_t column) { return At(columns, column); })
+                  [&](uint32_t column) { return StatisticsAt(columns, column); })
         .MayMatch(options_);
   }
 
@@ -309,11 +312,11 @@ class Stream final : public BatchStream {
       AcidRunSlicer(keys_.runs).Slice(begin, end - begin, &to->runs);
       return;
     }
-    Slice(keys_.operation, begin, end, &to->operation);
-    Slice(keys_.original_write_id, begin, end, &to->original_write_id);
-    Slice(keys_.bucket, begin, end, &to->bucket);
-    Slice(keys_.row_id, begin, end, &to->row_id);
-    Slice(keys_.current_write_id, begin, end, &to->current_write_id);
+    CopySlice(keys_.operation, begin, end, &to->operation);
+    CopySlice(keys_.original_write_id, begin, end, &to->original_write_id);
+    CopySlice(keys_.bucket, begin, end, &to->bucket);
+    CopySlice(keys_.row_id, begin, end, &to->row_id);
+    CopySlice(keys_.current_write_id, begin, end, &to->current_write_id);
   }
 
   const std::shared_ptr<const OpenFile> file_;

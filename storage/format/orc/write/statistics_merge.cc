@@ -81,14 +81,14 @@ std::optional<arrow::Decimal256> ParseDecimal(const std::string& text) {
 
 // nullopt where the sum has more than 38 digits, or a text is no decimal.
 std::optional<std::string> AddDecimals(const std::string& a, const std::string& b) {
-  constexpr int32_t kScale = 38, kMostDigits = 38;
+  constexpr int32_t kScale = 38, kMostSumDigits = 38;
   const auto left = ParseDecimal(a), right = ParseDecimal(b);
   if (!left || !right) return std::nullopt;
   std::string sum =
       format::DecimalText(arrow::Decimal256(*left + *right).ToIntegerString(), kScale);
   const auto digits =
       std::count_if(sum.begin(), sum.end(), [](char c) { return c >= '0' && c <= '9'; });
-  if (digits > kMostDigits) return std::nullopt;
+  if (digits > kMostSumDigits) return std::nullopt;
   return sum;
 }
 

@@ -9,7 +9,6 @@ namespace skep::orc {
 
 namespace {
 
-constexpr uint64_t kHeaderBytes = 3;
 // The last release that corrected a fault of the writer. Those before 0.5 left the field out.
 constexpr char kSoftwareVersion[] = "Skep 0.5";
 
@@ -27,7 +26,7 @@ std::vector<proto::ColumnStatistics> FileStatistics(const TailContents& contents
 
 proto::Footer FooterOf(const TailContents& contents, uint64_t body_length, uint32_t body_checksum) {
   proto::Footer footer;
-  footer.set_header_length(kHeaderBytes);
+  footer.set_header_length(kChunkHeaderBytes);
   footer.set_content_length(body_length);
   footer.set_skep_body_checksum(body_checksum);
   uint64_t rows = 0;

@@ -16,7 +16,7 @@ namespace skep::orc {
 
 namespace {
 
-constexpr uint32_t kMilli = 1'000'000;
+constexpr uint32_t kNanosPerMilli = 1'000'000;
 constexpr int64_t kMicrosPerMilli = 1000;
 
 int64_t MilliOf(const WallTime& time) { return FloorDivide(time.us, kMicrosPerMilli); }
@@ -117,7 +117,7 @@ class TimestampWriter final
     const int64_t floor = FloorDivide(time.us, kMicrosPerSecond);
     const auto micros = static_cast<uint32_t>(time.us - floor * kMicrosPerSecond);
     const uint32_t nanos = micros * 1000 + static_cast<uint32_t>(time.sub);
-    const bool cut = floor < 0 && nanos >= kMilli;  // TY-15
+    const bool cut = floor < 0 && nanos >= kNanosPerMilli;  // TY-15
     if (cut && floor == -1) {
       return MakeError(
           ErrorReason::kValueOutOfRange,

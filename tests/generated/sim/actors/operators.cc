@@ -29,7 +29,7 @@ client::SessionPorts PortsOf(World& world, ClientLife& life) {
           life.connector.get()};
 }
 
-client::SessionOptions OptionsOf(const Actor& actor) {
+client::SessionOptions OperatorOptions(const Actor& actor) {
   client::SessionOptions options;
   options.user = actor.name();
   options.host = "sim";
@@ -278,7 +278,7 @@ void OperatorScript(World& world, Actor& actor) { Operator(world, actor).Run(); 
 void TablesScript(World& world, Actor& actor) {
   ClientLife life(world, actor);
   client::Session session(
-      std::make_shared<client::SessionImpl>(OptionsOf(actor), PortsOf(world, life)));
+      std::make_shared<client::SessionImpl>(OperatorOptions(actor), PortsOf(world, life)));
   client::Caller caller({*life.calls, life.executor, world.clock(), world.dice(), life.blocker},
                         ShortRetries());
   Registration registration(world, actor, caller);

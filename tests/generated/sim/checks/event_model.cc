@@ -8,7 +8,7 @@
 namespace skep::sim {
 namespace {
 
-std::string Text(const std::vector<Fact>& facts) {
+std::string FactsText(const std::vector<Fact>& facts) {
   std::string text;
   for (const Fact& fact : facts) text += fmt::format(" [{} {}]", fact.kind, fact.text);
   return text.empty() ? " nothing" : text;
@@ -136,8 +136,10 @@ void EventReader::UpTo(CommitSeq seq, int32_t index) {
     const bool whole = unit != seq || index == 0;
     const bool right = whole ? told == wanted : std::ranges::includes(wanted, told);
     if (!right) {
-      report_(fmt::format(
-          "the events of unit {} are{}, told were{}", unit.value(), Text(wanted), Text(told)));
+      report_(fmt::format("the events of unit {} are{}, told were{}",
+                          unit.value(),
+                          FactsText(wanted),
+                          FactsText(told)));
     }
   }
   // Of a unit that was not seen to its end, what was told is kept.
