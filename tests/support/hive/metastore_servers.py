@@ -4,6 +4,7 @@ import contextlib
 import os
 import select
 import shlex
+import shutil
 import socket
 import socketserver
 import ssl
@@ -38,7 +39,7 @@ def running(name: str, options: str = "", env: dict[str, str] | None = None) -> 
         yield dict(word.split("=", 1) for word in shlex.split(text) if word != "export")
     finally:
         subprocess.run([SERVERS, "stop", name], env=env, check=True)
-        os.rmdir(state)
+        shutil.rmtree(state)
 
 
 def make_certificate(path: Path, key: str = "ed25519") -> Path:

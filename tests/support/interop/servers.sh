@@ -10,10 +10,11 @@
 #   tests/support/interop/servers.sh fetch NAME   only downloads it
 #
 # Downloads are kept in SKEP_SERVER_CACHE (default build/deps/servers), data and logs in SKEP_SERVER_STATE
-# (default build/servers).
+# (default build/servers). Programs may share the downloads. Each needs its own SKEP_SERVER_STATE for a server of the same name.
 #
 # NAME is a recipe in tests/support/interop/servers. It defines `fetch`, which downloads into $cache, and `start`, which
-# starts the server with its data in $state, using the functions below. A change to `pin` repeats the download.
+# starts the server with its data in $state, using the functions below. A change to `pin` repeats the download. A
+# download that depends on the environment goes through `fetch_once`, in `fetch_variant` or in `start`.
 #
 # A server runs with the settings that it ships with. A recipe sets addresses, paths, credentials, logs and short
 # intervals, and gives the reason for any other setting. Its JVM options limit the heap, shorten the start, and open
@@ -50,6 +51,28 @@ print(*(s.getsockname()[1] for s in sockets))
 PYTHON
 }
 
+locked() {  # locked FILE COMMAND...: waits until no other program has the lock FILE, and holds it for the command
+  mkdir -p "$(dirname "$1")"
+  # The command's processes do not get the lock, so a server that outlives this script cannot keep it.
+  (
+    flock 9
+    "${@:2}" 9>&-
+  ) 9>>"$1"
+}
+
+fetch_unless_cached() {
+  [[ ! -f "$1/pin" || "$(cat "$1/pin")" != "$2" ]] || return 0
+  say "fetching $name $2"
+  rm -rf "$1"
+  mkdir -p "$1"
+  "${@:3}" >&2
+  echo "$2" >"$1/pin"
+}
+
+fetch_once() {  # fetch_once DIRECTORY PIN COMMAND...: has the command fill the directory, unless it has done so for this pin
+  locked "$1.lock" fetch_unless_cached "$@"
+}
+
 spawn() {  # spawn PROCESS COMMAND...: runs in the background and logs to $state/PROCESS.log
   local process="$1"; shift
   SKEP_SERVER_OWNER="$state" setsid "$@" </dev/null >"$state/$process.log" 2>&1 &
@@ -76,7 +99,8 @@ publish() {  # publish VARIABLE VALUE: for clients of the server
 maven_excluded=()  # GROUP:ARTIFACT of the dependencies that maven_fetch leaves out; either may be *
 maven_fetch() {  # maven_fetch DIRECTORY GROUP:ARTIFACT:VERSION...: the jars and their run-time dependencies
   need mvn "install the package maven"
-  local target="$1" coordinates group artifact version excluded; shift
+  local target="$1" pom coordinates group artifact version excluded; shift
+  pom="$(mktemp "$cache/pom-XXXXXX.xml")"
   {
     echo '<project><modelVersion>4.0.0</modelVersion>'
     echo "<groupId>skep</groupId><artifactId>$name</artifactId><version>0</version><dependencies>"
@@ -90,12 +114,14 @@ maven_fetch() {  # maven_fetch DIRECTORY GROUP:ARTIFACT:VERSION...: the jars and
       echo '</exclusions></dependency>'
     done
     echo '</dependencies></project>'
-  } >"$cache/pom.xml"
-  maven_dependency copy-dependencies -f "$cache/pom.xml" -DincludeScope=runtime -DoutputDirectory="$target"
+  } >"$pom"
+  maven_dependency copy-dependencies -f "$pom" -DincludeScope=runtime -DoutputDirectory="$target"
+  mv "$pom" "$cache/pom.xml"
 }
 
 maven_dependency() {  # maven_dependency GOAL OPTION...
-  mvn --quiet --batch-mode --strict-checksums "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" "${@:2}" >&2
+  # Maven does not lock its local repository.
+  locked "$(dirname "$cache")/maven.lock" mvn --quiet --batch-mode --strict-checksums "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" "${@:2}" >&2
 }
 
 # A pid file can outlive its process, so the process must prove that it is ours.
@@ -119,40 +145,53 @@ recipe="$here/servers/$name.sh"
 cache="$(realpath -m "${SKEP_SERVER_CACHE:-$root/build/deps/servers}/$name")"
 state="$(realpath -m "${SKEP_SERVER_STATE:-$root/build/servers}/$name")"
 pin=
+fetch_variant() { :; }
 # shellcheck source=/dev/null
 source "$recipe"
 
-fetch_once() {
-  if [[ ! -f "$cache/pin" || "$(cat "$cache/pin")" != "$pin" ]]; then
-    say "fetching $name $pin"
-    rm -rf "$cache"
-    mkdir -p "$cache"
-    fetch >&2
-    echo "$pin" >"$cache/pin"
-  fi
+fetch_all() {
+  fetch_once "$cache" "$pin" fetch
+  fetch_variant
+}
+
+is_running() {
+  local file
+  for file in "$state"/*.pid; do
+    if [[ -f "$file" ]] && is_ours "$(cat "$file")"; then return 0; fi
+  done
+  return 1
+}
+
+start_empty() {
+  ! is_running || fail "$name is already running in $state; use it with 'env $name', end it with 'stop $name'," \
+    "or set SKEP_SERVER_STATE to another directory"
+  rm -rf "$state"
+  mkdir -p "$state"
+  trap stop_processes EXIT
+  start >&2
+  trap - EXIT
+  cat "$state/env"
+}
+
+print_env() {
+  [[ -f "$state/env" ]] || fail "$name is not running; run: $0 start $name"
+  cat "$state/env"
+}
+
+remove() {
+  stop_processes
+  rm -rf "$state"
 }
 
 case "$1" in
-  fetch) fetch_once ;;
+  fetch) fetch_all ;;
   start)
-    fetch_once
-    stop_processes
-    rm -rf "$state"
-    mkdir -p "$state"
-    trap stop_processes EXIT
-    start >&2
-    trap - EXIT
-    cat "$state/env"
+    fetch_all
+    locked "$state.lock" start_empty
     ;;
-  env)
-    [[ -f "$state/env" ]] || fail "$name is not running; run: $0 start $name"
-    cat "$state/env"
-    ;;
-  crash) stop_processes ;;
-  resume) resume >&2 ;;
-  stop)
-    stop_processes
-    rm -rf "$state"
-    ;;
+  env) locked "$state.lock" print_env ;;
+  crash) locked "$state.lock" stop_processes ;;
+  resume) locked "$state.lock" resume >&2 ;;
+  stop) locked "$state.lock" remove ;;
   *) fail "unknown command '$1'; use start, env, crash, resume, stop or fetch" ;;
 esac

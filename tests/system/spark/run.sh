@@ -18,9 +18,7 @@ for built in "$line" ${SKEP_SPARK_ALSO_BUILD:-}; do
     mvn --quiet --batch-mode -f "$root/client/spark" -P "spark-$built" package
   fi
 done
-"$root/tests/support/interop/servers.sh" fetch spark
-[[ -d "$packages/pyspark" ]] ||
-  python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$packages" "pyspark==$version"
+SKEP_SPARK_VERSION="$version" "$root/tests/support/interop/servers.sh" fetch spark
 
 # Prints the path of the jar GROUP:NAME:VERSION.
 fetch_jar() {

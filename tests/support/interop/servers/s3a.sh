@@ -5,6 +5,6 @@ fetch() { :; }
 
 start() {
   local jars="$cache/${SKEP_HADOOP_VERSION:?}"
-  [[ -d "$jars" ]] || maven_fetch "$jars" "org.apache.hadoop:hadoop-aws:$SKEP_HADOOP_VERSION"
+  fetch_once "$jars" "$SKEP_HADOOP_VERSION" maven_fetch "$jars" "org.apache.hadoop:hadoop-aws:$SKEP_HADOOP_VERSION"
   publish SKEP_TEST_S3A "$jars/*"
 }

@@ -8,10 +8,12 @@
 
 fetch() { :; }  # PySpark has its own pin, in deploy/spark.txt
 
-fetch_version() {
-  [[ -d "$cache/$1/pyspark" ]] ||
-    python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$cache/$1" "pyspark==$1"
-  [[ "$1" == 3.[0-2].* ]] || return 0
+fetch_variant() {
+  local version="${SKEP_SPARK_VERSION:-}"
+  [[ -n "$version" ]] || return 0
+  fetch_once "$cache/$version" "$version" \
+    python3 -m pip install --quiet --root-user-action=ignore --no-compile --target "$cache/$version" "pyspark==$version"
+  [[ "$version" == 3.[0-2].* ]] || return 0
   "$here/servers.sh" fetch java8
   export JAVA_HOME="$cache/../java8/env"
 }
@@ -25,7 +27,6 @@ start() {
   need java "install the package openjdk-17-jre-headless"
   local port client=() packages="$root/build/deps/spark"
   if [[ -n "${SKEP_SPARK_VERSION:-}" ]]; then
-    fetch_version "$SKEP_SPARK_VERSION"
     packages="$cache/$SKEP_SPARK_VERSION"
   else
     "$root/deploy/setup-python.sh" --spark
@@ -36,7 +37,7 @@ start() {
   fi
   if [[ -n "${SKEP_SPARK_TABLE_FORMATS:-}" ]]; then
     local maven_excluded=('*:*') iceberg=org.apache.iceberg.spark formats="$cache/iceberg-1.9.2-delta-3.3.2"
-    [[ -d "$formats" ]] || maven_fetch "$formats" org.apache.iceberg:iceberg-spark-runtime-3.5_2.12:1.9.2 \
+    fetch_once "$formats" "${formats##*/}" maven_fetch "$formats" org.apache.iceberg:iceberg-spark-runtime-3.5_2.12:1.9.2 \
       io.delta:delta-{spark_2.12,storage}:3.3.2
     # Both formats need their extensions and catalogs. Delta would read each table's log in 50 tasks.
     client+=(spark.driver.extraClassPath="$formats/*" spark.sql.catalog.iceberg{="$iceberg.SparkCatalog",.type=hive}
