@@ -4,9 +4,9 @@
 # Safe to repeat; does nothing when nothing is missing. No Python is needed at run time.
 #
 #   deploy/setup.sh --tests        also installs what the tests and linters need
-#   deploy/setup.sh --java         installs a JDK and Maven, for tests/run.sh --readers
+#   deploy/setup.sh --java         installs a JDK and Maven, for tests/run.sh --ci
 #   deploy/setup.sh --monitoring   installs Chromium and promtool, for tests/run.sh --interop
-#   deploy/setup.sh --clang        installs libFuzzer and the static analyzer, for tests/run.sh --all
+#   deploy/setup.sh --clang        installs the static analyzer, for tests/run.sh --all
 #   deploy/setup.sh --hosts        installs what makes and parts test hosts, for tests/run.sh --all
 #   deploy/setup.sh --arm64        installs qemu, and fetches the libraries of a cross build into build/deps/arm64
 #   deploy/setup.sh --duckdb       only fetches DuckDB and lzokay, for a build by pip
@@ -94,7 +94,7 @@ install_arrow() {
 install_duckdb() {
   local work version=1.5.6 platform library_sha256
   local source_sha256=166a91dbfacfc0c9f08cc76c0243cb6d3d4296bfab5bad72a3cfb63140a5b7c8
-  [[ -d "$deps/duckdb/licenses" && -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version" ]] && return 0
+  [[ -d "$deps/duckdb/licenses" && -f "$deps/duckdb.pin" && "$(cat "$deps/duckdb.pin")" == "$version bound" ]] && return 0
   case "$machine" in
     x86_64) platform=x64 library_sha256=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
     aarch64) platform=arm64 library_sha256=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
@@ -114,7 +114,9 @@ install_duckdb() {
   "${unpack[@]}" "$work"/*.tar.gz --strip-components 5 "duckdb-$version/external/duckdb/src/include"
   "${unpack[@]}" "$work"/*.tar.gz -C licenses --strip-components 3 --wildcards '*/'{third_party,src}'/*/LICENSE' '*/third_party/*/NOTICES'
   rm -rf "$work"
-  echo "$version" > "$deps/duckdb.pin"
+  # The loader would look up 40,000 of the library's own symbols for each `skepctl sql`.
+  [[ "$machine" != x86_64 ]] || python3 -B "$root/deploy/portable/startup.py" duckdb "$deps/duckdb/libduckdb.so"
+  echo "$version bound" > "$deps/duckdb.pin"
 }
 
 # LZO for ORC files. Debian's library is under the GPL; this one is MIT, and PyPI has its source.
@@ -202,7 +204,7 @@ case "${1:-}" in
     install_packages <(echo chromium)
     install_promtool
     ;;
-  --clang) install_packages <(printf '%s\n' clang-tidy-14 libclang-rt-14-dev) ;;
+  --clang) install_packages <(echo clang-tidy-14) ;;
   --hosts) install_packages <(printf '%s\n' iproute2 nftables) ;;
   --arm64) install_arm64 ;;
   --duckdb) install_duckdb; install_lzokay; exit ;;

@@ -1,14 +1,17 @@
-"""Does some of the dynamic loader's work in advance. Loading the libraries takes most of a short command's time."""
+"""Does some of the dynamic loader's work in advance. Loading the libraries takes most of a short command's time.
+
+As a program: startup.py NAMESPACE LIBRARY binds the library's references to its own symbols of that C++ namespace.
+"""
 
 import struct
+import sys
 from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
-from elftools.elf.elffile import ELFFile
-
 SYMBOL, RELOCATION, SEGMENT = struct.Struct("<IBBHQQ"), struct.Struct("<QIIq"), struct.Struct("<IIQQQQQQ")
+HEADER, SECTION = struct.Struct("<32xQQ8xH2xHH"), struct.Struct("<I20xQQ24x")
 STT_OBJECT, STT_FUNC, SHN_LORESERVE = 1, 2, 0xFF00
 R_X86_64_NONE, R_X86_64_64, R_X86_64_GLOB_DAT, R_X86_64_RELATIVE = 0, 1, 6, 8
 PT_NULL, PT_LOAD, PF_X, PF_R = 0, 1, 1, 4
@@ -28,16 +31,18 @@ class Binary:
 
     def __init__(self, path: Path) -> None:
         self.path, self.data = path, bytearray(path.read_bytes())
-        with path.open("rb") as file:
-            elf = ELFFile(file)
-            self.sections = {one.name: range(one["sh_offset"], one["sh_offset"] + one["sh_size"]) for one in elf.iter_sections()}
-            self.segments = range(elf["e_phoff"], elf["e_phoff"] + elf["e_phnum"] * SEGMENT.size, SEGMENT.size)
+        segments, sections, segment_count, section_count, names = HEADER.unpack_from(self.data)
+        self.segments = range(segments, segments + segment_count * SEGMENT.size, SEGMENT.size)
+        headers = [SECTION.unpack_from(self.data, sections + index * SECTION.size) for index in range(section_count)]
+        self.sections = {self.text_at(headers[names][1] + name): range(start, start + size) for name, start, size in headers}
         self.symbols = [self.symbol_at(offset) for offset in self.sections[".dynsym"][::SYMBOL.size]]
 
     def symbol_at(self, offset: int) -> Symbol:
         name, info, _, section, address, _ = SYMBOL.unpack_from(self.data, offset)
-        start = self.sections[".dynstr"].start + name
-        return Symbol(self.data[start:self.data.index(0, start)].decode(), info & 15, 0 < section < SHN_LORESERVE, address)
+        return Symbol(self.text_at(self.sections[".dynstr"].start + name), info & 15, 0 < section < SHN_LORESERVE, address)
+
+    def text_at(self, offset: int) -> str:
+        return self.data[offset:self.data.index(0, offset)].decode()
 
     def definitions(self) -> dict[str, Symbol]:
         return {symbol.name: symbol for symbol in self.symbols if symbol.is_defined}
@@ -93,3 +98,9 @@ def stub_definitions(program: Path, libraries: Iterable[Path]) -> str:
                 raise SystemExit(f"{program.name} uses the variable {name}, so it cannot load {library.name} on demand")
             lines.append(f'STUB("{library.name}", "{name}")\n')
     return "".join(lines)
+
+
+if __name__ == "__main__":
+    library = Binary(Path(sys.argv[2]))
+    library.bind_own_symbols({name for name in library.definitions() if sys.argv[1] in name})
+    library.save()
