@@ -2,13 +2,13 @@
 ARG BASE=debian:12-slim
 
 FROM $BASE AS build
-# "quick" compiles several times faster, and optimises only the code that reads and writes tables.
+# "quick" compiles in half the time, and optimises only the code that reads and writes tables.
 ARG BUILD=release
 WORKDIR /src
 COPY . .
 RUN case "$BUILD" in \
       release) deploy/package.sh ;; \
-      quick) deploy/setup.sh && deploy/quick-build.sh && deploy/package.sh --build build/dev ;; \
+      quick) deploy/setup.sh && deploy/build.sh dev && deploy/package.sh --build build/dev ;; \
       *) echo "BUILD is '$BUILD': give release or quick" >&2; exit 2 ;; \
     esac
 

@@ -40,8 +40,7 @@ fi
 if [[ -z "$build" ]]; then
   "$root/deploy/setup.sh"
   build="$root/build/release"
-  cmake -S "$root" --preset release >/dev/null
-  cmake --build "$build" -j "$(nproc)"
+  "$root/deploy/build.sh" release
 fi
 
 version="$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")"

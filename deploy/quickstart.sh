@@ -21,7 +21,7 @@ step "Set-up: the compiler and the libraries"
 deploy/setup.sh
 
 step "Build: skepd and skepctl (several minutes the first time on two cores)"
-deploy/quick-build.sh
+deploy/build.sh dev
 bin="$root/build/dev"
 skepctl() { "$bin/client/cli/skepctl" "$@"; }
 

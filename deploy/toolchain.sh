@@ -41,3 +41,14 @@ case "$SKEP_TOOLCHAIN" in
     ;;
   *) echo "SKEP_TOOLCHAIN is $SKEP_TOOLCHAIN; set it to debian or conda, or unset it" >&2; exit 2 ;;
 esac
+
+# Configures build/PRESET, unless it has these settings already. A directory keeps its other settings, except when the toolchain changes.
+configure() {  # configure PRESET [NAME=VALUE...]
+  local preset="$1" build="$root/build/$1" toolchain="SKEP_TOOLCHAIN=$SKEP_TOOLCHAIN" setting missing=(); shift
+  for setting in "$toolchain" "$@"; do
+    [[ -f "$build/build.ninja" ]] && grep -qx "${setting/=/:[A-Z]*=}" "$build/CMakeCache.txt" || missing+=("-D$setting")
+  done
+  ((${#missing[@]})) || return 0
+  [[ "${missing[0]}" != "-D$toolchain" ]] || missing=(--fresh "-D$toolchain" "${@/#/-D}")
+  cmake -S "$root" --preset "$preset" --no-warn-unused-cli "${missing[@]}" >/dev/null
+}

@@ -51,7 +51,12 @@ foreach(proto IN LISTS protos)
   endforeach()
   string(APPEND unity_${batch} "${text}")
 endforeach()
-add_custom_target(skep_proto_headers DEPENDS ${headers})
+add_custom_target(skep_proto_generate DEPENDS ${headers})
+add_library(skep_proto_headers INTERFACE)
+add_dependencies(skep_proto_headers skep_proto_generate)
+# Two roots: our code says "proto/skep/v1/…", generated code says "skep/v1/…".
+target_include_directories(skep_proto_headers SYSTEM INTERFACE "${CMAKE_BINARY_DIR}/generated" "${out}")
+target_link_libraries(skep_proto_headers INTERFACE gRPC::grpc++)
 
 list(REMOVE_DUPLICATES batches)
 foreach(batch IN LISTS batches ITEMS test_stubs)
@@ -61,21 +66,19 @@ list(TRANSFORM batches APPEND .cc)
 
 add_library(skep_proto STATIC ${batches})
 add_library(skep::proto ALIAS skep_proto)
-add_dependencies(skep_proto skep_proto_headers)
 skep_generated(skep_proto)
-# Two roots: our code says "proto/skep/v1/…", generated code says "skep/v1/…".
-target_include_directories(skep_proto SYSTEM PUBLIC
-  "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated>" "$<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/generated/proto>")
-target_link_libraries(skep_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
+skep_use_profile(skep_proto product)
+target_link_libraries(skep_proto PUBLIC "$<BUILD_INTERFACE:skep_proto_headers>" protobuf::libprotobuf gRPC::grpc++)
 
 # The product calls and serves methods by name, so only tests need gRPC's stubs.
 if(SKEP_BUILD_TESTS)
   add_library(skep_proto_stubs STATIC test_stubs.cc)
   add_library(skep::proto_stubs ALIAS skep_proto_stubs)
   skep_generated(skep_proto_stubs)
-  target_compile_options(skep_proto_stubs PRIVATE -O0)
+  skep_use_profile(skep_proto_stubs test)
   target_link_libraries(skep_proto_stubs PUBLIC skep::proto)
 endif()
 
-add_subdirectory(wire)
-add_subdirectory(hive)
+skep_library(wire PUBLIC skep::proto skep::storage PRIVATE OpenSSL::Crypto)
+skep_batch(skep_wire all wire)
+target_compile_definitions(skep_wire PRIVATE SKEP_VERSION="${PROJECT_VERSION}")

@@ -4,7 +4,7 @@
 # Runs clang-format and clang-tidy on C++, shellcheck on scripts, Checkstyle on Java, ruff on Python, and mypy on
 # Python outside tests/.
 # Without arguments it checks every file that tests/lint_exempt.txt does not list. Needs `deploy/setup.sh --tests` and,
-# for C++, a configured build directory: SKEP_BUILD_DIR, by default build/dev or else build/debug. For client/python it
+# for C++, a configured build directory: SKEP_BUILD_DIR, by default build/dev. For client/python it
 # must have been configured with -DSKEP_BUILD_PYTHON=ON.
 set -euo pipefail
 # shellcheck source=deploy/toolchain.sh
@@ -19,13 +19,12 @@ fi
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
-# The build's own commands name unity batches and GCC's precompiled headers, which clang-tidy cannot use. One set of
+# The build's own commands name batches and precompiled headers, which clang-tidy cannot use. One set of
 # flags, with the include paths and macros of all targets, serves every file.
 write_compile_flags() {
   local build="${SKEP_BUILD_DIR:-build/dev}"
-  [[ -n "${SKEP_BUILD_DIR:-}" || -d "$build" ]] || build=build/debug
   [[ -f "$build/compile_commands.json" ]] || { echo "lint: run 'cmake --preset dev' first" >&2; exit 2; }
-  cmake --build "$build" --target skep_proto_headers skep_orc_proto_headers skep_thrift_headers >"$work/log" ||
+  cmake --build "$build" --target skep_proto_generate skep_orc_proto_headers skep_thrift_headers >"$work/log" ||
     { cat "$work/log"; exit 2; }
   {
     printf '%s\n' -xc++ -std=c++20 -w

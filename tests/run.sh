@@ -1,94 +1,139 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds, runs the tests. Exits non-zero on any failure.
+# Installs what is missing, builds, runs the tests. Exits non-zero on any failure. With CI set, a skipped test is a failure.
 #
-#   tests/run.sh            the tests, with short seed loops; with CI set, a skipped test is a failure
-#   tests/run.sh --full     also the longest suites and the linters; every other flag includes this
-#   tests/run.sh --readers  also has real Trino, Hive and ORC libraries read generated tables, tries the Spark jars, and builds
-#                           the manual's site; CI runs this
-#   tests/run.sh --asan     also the tests under AddressSanitizer and UndefinedBehaviorSanitizer
-#   tests/run.sh --tsan     also the tests under ThreadSanitizer
-#   tests/run.sh --interop  also the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
-#   tests/run.sh --release  also the end-to-end tests on the release build, which the packages ship
-#   tests/run.sh --packages also builds the Debian packages and tests them in a clean root; needs root
-#   tests/run.sh --portable also builds the portable packages, and tests them and a build without Debian in bare roots; needs root
-#   tests/run.sh --container, --debian13, --arm64
-#                           also the container image, a clean root of Debian 13, or a cross build under qemu; need root
-#   tests/run.sh --all      full seed loops, slow tests, benchmarks, all sanitizers, libFuzzer and clang-tidy on the whole
-#                           product; needs root
+#   tests/run.sh [SUITE...]            the tests, without those of tests/long_suites.txt, or else these suites
+#   tests/run.sh --changed [COMMIT]    the suites that the changes since COMMIT (default HEAD) can affect, and their linters
+#   tests/run.sh --full                also the long suites, and all linters
+#   tests/run.sh --release [SUITE...]  all suites, or these, on the configuration that ships
+#   tests/run.sh --asan [SUITE...]     the C++ tests of the server, the store, the filesystems and the session, or these suites,
+#                                      under AddressSanitizer and UndefinedBehaviorSanitizer
+#   tests/run.sh --tsan [SUITE...]     the same under ThreadSanitizer
+#   tests/run.sh --ci                  what CI runs
+#   tests/run.sh --interop             the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
+#   tests/run.sh --gcc                 the C++ tests, with everything compiled by GCC
+#   tests/run.sh --packages, --portable, --container, --debian13, --arm64
+#                                      the script of that name in tests/release/packaging; all need root
+#   tests/run.sh --all                 full seed loops, slow tests, all suites under the sanitizers, libFuzzer and the static
+#                                      analyzer; needs root
 #
+# A SUITE is a name that `ctest --test-dir build/dev -N` lists, or a regular expression for whole names, such as 'sql_.*'.
 # SKEP_FIXTURES names the folder of real table files (default ../shared/fixtures).
 set -euo pipefail
 # shellcheck source=deploy/toolchain.sh
 source "$(dirname "$0")/../deploy/toolchain.sh"
 cd "$root"
-mode="${1:-}"
-case "$mode" in
-  "" | --full | --readers | --asan | --tsan | --interop | --release | --packages | --portable | --container | --debian13 | --arm64 | --all) ;;
-  *) sed -n '2,19p' "$0"; exit 2 ;;
+usage() { sed -n '2,20p' tests/run.sh; exit 2; }
+mode=
+[[ "${1:-}" != -* ]] || { mode="$1"; shift; }
+case "$mode:$#" in
+  :* | --release:* | --asan:* | --tsan:* | --changed:[01] | --full:0 | --ci:0 | --interop:0 | --gcc:0 | --all:0) ;;
+  --packages:0 | --portable:0 | --container:0 | --debian13:0 | --arm64:0) ;;
+  *) usage ;;
 esac
 export SKEP_FIXTURES="${SKEP_FIXTURES:-$root/../shared/fixtures}"
-jobs="$(nproc)"
-
 deploy/setup.sh --tests
-[[ "$mode" != --readers ]] || deploy/setup.sh --java
-[[ "$mode" != --interop ]] || deploy/setup.sh --monitoring
-[[ "$mode" != --all ]] || { deploy/setup.sh --clang; deploy/setup.sh --hosts; }
 deploy/setup-python.sh
 
-build() {  # build PRESET
+ordinary=(-LE 'slow|interop')
+core_suites=('server_.*' txn_conformance_test metastore_conversion_test storage_meta_test storage_fs_test client_session_test)
+any_of() { local IFS='|'; echo "^($*)\$"; }
+
+configure_tests() {  # configure_tests PRESET
   local python=ON
   [[ "$1" != *san ]] || python=OFF  # an interpreter that is not instrumented cannot load a module that is
-  cmake --preset "$1" -DSKEP_QUICK_BUILD=OFF -DSKEP_BUILD_PYTHON="$python" -DSKEP_BUILD_TESTS=ON >/dev/null
-  cmake --build "build/$1" -j "$jobs"
+  configure "$1" SKEP_BUILD_TESTS=ON SKEP_BUILD_PYTHON="$python"
 }
 
-run() {  # run PRESET CTEST-ARGS...
-  local preset="$1"; shift
+build_for() {  # build_for PRESET CTEST-OPTION...: builds the programs that the chosen suites need
+  local files
+  configure_tests "$1"
+  mapfile -t files < <(tests/suites.py files "build/$1" "${@:2}")
+  ((${#files[@]} == 0)) || deploy/build.sh "$1" "${files[@]}"
+}
+
+run() {  # run PRESET CTEST-OPTION...
+  build_for "$@" || return
   # One more job than cores, because many tests wait for a daemon.
-  ctest --test-dir "build/$preset" --output-on-failure -j "$((jobs + 1))" "$@" || return
-  tests/skipped.sh "build/$preset"
+  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$(($(nproc) + 1))" "${@:2}" || return
+  tests/skipped.sh "build/$1"
 }
 
-build_and_test() {  # build_and_test PRESET
-  build "$1"
-  run "$1" -LE 'slow|interop'
+run_named() {  # run_named PRESET SUITE...
+  local suite
+  configure_tests "$1"
+  for suite in "${@:2}"; do
+    [[ "$(ctest --test-dir "build/$1" -N -R "$(any_of "$suite")" 2>/dev/null)" != *"Total Tests: 0" ]] ||
+      { echo "there is no suite '$suite' in build/$1; 'ctest --test-dir build/$1 -N' lists them" >&2; exit 2; }
+  done
+  run "$1" -R "$(any_of "${@:2}")"
 }
 
-if [[ "$mode" == --all || "$mode" == --interop ]]; then build dev; else deploy/quick-build.sh --tests; fi
-if [[ -z "$mode" ]]; then
-  run dev -LE 'slow|interop' -E "^($(grep -v '^#' tests/long_suites.txt | paste -sd '|'))\$"
-  echo "all tests passed; tests/run.sh --full adds the longest suites and the linters"
-  exit
-fi
+with_linters() {  # with_linters COMMAND...: they use the time that the tests spend waiting
+  local lint failed=0
+  nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
+  lint=$!
+  "$@" || failed=1
+  wait "$lint" || failed=1
+  cat build/lint.log
+  return "$failed"
+}
 
-# The linters use the time that the tests spend waiting.
-nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
-lint=$!
-failed=0
-(
-  [[ "$mode" != --all ]] || export SKEP_TEST_ALL_SEEDS=1
-  run dev -LE 'slow|interop'
-) || failed=1
-wait "$lint" || failed=1
-cat build/lint.log
-((failed == 0))
+run_changed() {  # run_changed COMMIT
+  local changed files=() file suites
+  changed="$(git diff --name-only --no-renames "$1" -- && git ls-files --others --exclude-standard)"
+  [[ -n "$changed" ]] || { echo "nothing has changed since $1; name an earlier commit, as in --changed HEAD~1"; exit; }
+  configure_tests dev
+  ninja -C build/dev --quiet build.ninja >/dev/null  # finds new files
+  suites="$(tests/suites.py affected build/dev <<<"$changed")"
+  while read -r file; do [[ ! -f "$file" ]] || files+=("$file"); done < <(grep -vxFf tests/lint_exempt.txt <<<"$changed")
+  ((${#files[@]} == 0)) || tests/lint.sh "${files[@]}"
+  run dev "${ordinary[@]}" -R "$(any_of "${suites//$'\n'/|}")"
+}
 
 case "$mode" in
-  --readers) run dev -R 'readers_generated|spark_jars|docs_site' --no-tests=error ;;
-  --asan | --tsan) build_and_test "${mode#--}" ;;
-  --interop) run dev -L interop --no-tests=error ;;
-  --release)
-    build release
-    run release -L e2e --no-tests=error
+  "")
+    if (($#)); then
+      run_named dev "$@"
+    else
+      run dev "${ordinary[@]}" -E "$(any_of "$(grep -v '^#' tests/long_suites.txt | paste -sd '|')")"
+    fi
     ;;
-  --packages) tests/release/packaging/clean_root.sh build/dev ;;
+  --changed) run_changed "${1:-HEAD}" ;;
+  --full)
+    build_for dev "${ordinary[@]}"
+    with_linters run dev "${ordinary[@]}"
+    ;;
+  --release) if (($#)); then run_named release "$@"; else run release "${ordinary[@]}"; fi ;;
+  --asan | --tsan) run_named "${mode#--}" "${@:-${core_suites[@]}}" ;;
+  --ci)
+    deploy/setup.sh --java
+    run_named dev quickstart
+    configure_tests dev
+    build_for release "${ordinary[@]}"
+    with_linters run release "${ordinary[@]}"
+    run_named release readers_generated spark_jars docs_site
+    run_named asan "${core_suites[@]}"
+    run_named tsan "${core_suites[@]}"
+    ;;
+  --interop)
+    deploy/setup.sh --monitoring
+    run release -L interop
+    ;;
+  --gcc) run gcc -L 'unit|conformance' && deploy/build.sh gcc ;;
+  --packages)
+    deploy/build.sh release
+    tests/release/packaging/clean_root.sh build/release
+    ;;
   --portable | --container | --debian13 | --arm64) "tests/release/packaging/${mode#--}.sh" ;;
   --all)
-    SKEP_TEST_ALL_SEEDS=1 run dev -L slow -LE interop
-    build_and_test asan
-    build_and_test tsan
-    build clang
-    run clang -L fuzz
+    deploy/setup.sh --clang
+    deploy/setup.sh --hosts
+    SKEP_TEST_ALL_SEEDS=1 run release -LE interop
+    run asan "${ordinary[@]}"
+    run tsan "${ordinary[@]}"
+    configure_tests fuzz
+    deploy/build.sh fuzz all
+    run fuzz -L fuzz
     tests/tidy.sh
     ;;
 esac

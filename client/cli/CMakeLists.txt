@@ -1,16 +1,17 @@
+# skepctl, and the modules that only it uses.
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET GLOBAL libedit)
+# Only librdkafka's header is used here: the library is loaded when a topic is first read.
+find_path(SKEP_RDKAFKA_INCLUDE_DIR librdkafka/rdkafka.h REQUIRED)
 
-# CLI11 is slow to compile: only the files that define and parse commands include it.
-skep_module(client_cli PROFILE cold SOURCES *.cc */*.cc EXCLUDE main.cc
-  APART arguments/*_definitions.cc arguments/command_line.cc arguments/reference.cc
-  HOT compaction/targets.cc output/column_text.cc output/listing.cc output/row_printer.cc output/separated.cc
-  PUBLIC skep::client_session skep::proto_wire skep::storage_fs nlohmann_json::nlohmann_json
-  PRIVATE skep::client_catalog skep::client_ingest skep::client_kafka skep::client_iceberg skep::client_sql PkgConfig::libedit pugixml::pugixml
-          skep::client_metastore skep::client_table skep::storage_trash absl::strings absl::time CLI11::CLI11 fmt::fmt)
+skep_library(cli PUBLIC skep::client skep::hive PRIVATE skep::parquet CLI11::CLI11 PkgConfig::libedit pugixml::pugixml)
+target_include_directories(skep_cli SYSTEM PRIVATE "${SKEP_RDKAFKA_INCLUDE_DIR}")
+skep_batch(skep_cli rows HOT output/column_text.cc output/row_printer.cc output/separated.cc)
+skep_batch(skep_cli arguments arguments tool.cc)
+skep_batch(skep_cli commands . EXCLUDE main.cc)
+skep_batch(skep_cli integrations ../iceberg ../kafka ../metastore)
 
 add_executable(skepctl)
-skep_sources(skepctl PROFILE cold SOURCES main.cc)
+skep_sources(skepctl SOURCES main.cc)
 include(SkepStartup)
 skep_link_for_fast_start(skepctl)
-skep_link_hot_first(skepctl)
-target_link_libraries(skepctl PRIVATE skep_options skep::client_cli skep::storage_remote)
+target_link_libraries(skepctl PRIVATE skep::cli)

@@ -10,18 +10,16 @@ endif()
 find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module ${stable_abi_component})
 find_package(nanobind CONFIG REQUIRED PATHS "${tools}/nanobind/cmake")
 
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
-skep_unity_batches(sources skep_python ${sources})
-nanobind_add_module(skep_python STABLE_ABI NB_DOMAIN skep NB_SUPPRESS_WARNINGS NOMINSIZE PROTECT_STACK ${sources})
+nanobind_add_module(skep_python STABLE_ABI NB_DOMAIN skep NB_SUPPRESS_WARNINGS NOMINSIZE PROTECT_STACK)
+skep_batch(skep_python all *.cc)
 set_target_properties(skep_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY "${package}")
 target_compile_definitions(skep_python PRIVATE "SKEP_PACKAGE_VERSION=\"${PROJECT_VERSION}\"")
-target_link_libraries(skep_python PRIVATE skep_options skep::client_sql skep::client_table skep::arrow)
+target_link_libraries(skep_python PRIVATE skep_options skep::client)
 target_link_options(skep_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed
   "LINKER:--push-state,--no-as-needed,$<TARGET_FILE:skep_duckdb_extension>,--pop-state")
 if(TARGET nanobind-static-ps)
   set_target_properties(nanobind-static-ps PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 endif()
-skep_link_hot_first(skep_python)
 
 # The loader takes two libraries with one soname for the same, so whichever of Skep and pyarrow was imported first would
 # supply Arrow to both. The package has its own copies under other names, of DuckDB too.

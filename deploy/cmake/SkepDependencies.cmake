@@ -80,7 +80,7 @@ add_library(skep::duckdb SHARED IMPORTED GLOBAL)
 set_target_properties(skep::duckdb PROPERTIES IMPORTED_LOCATION "${SKEP_DUCKDB_DIR}/libduckdb.so")
 # Skep's programs load DuckDB from their run path at the first query. Users of the installed library link it, and so do
 # sanitizer builds, whose dlopen ignores the caller's run path.
-list(APPEND CMAKE_BUILD_RPATH "${SKEP_DUCKDB_DIR}" "${PROJECT_BINARY_DIR}/client/sql")
+list(APPEND CMAKE_BUILD_RPATH "${SKEP_DUCKDB_DIR}" "${PROJECT_BINARY_DIR}/client")
 if(SKEP_SANITIZE)
   set(SKEP_DUCKDB skep::duckdb "$<BUILD_INTERFACE:skep_duckdb_extension>")
 else()

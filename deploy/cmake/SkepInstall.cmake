@@ -73,13 +73,9 @@ install(FILES "${SKEP_LZOKAY_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/l
 install(FILES "${SKEP_DUCKDB_DIR}/LICENSE" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
 install(DIRECTORY "${SKEP_DUCKDB_DIR}/licenses/" DESTINATION "${SKEP_PRIVATE_LIBDIR}/duckdb-notices" COMPONENT tools OPTIONAL)
 
-# ---- client library: static archives of the rooms below the public headers ----
-set(SKEP_CLIENT_ROOMS
-  skep_arrow skep_parquet skep_storage_base skep_storage_model skep_storage_fs skep_storage_acid skep_storage_format
-  skep_storage_table skep_orc_proto skep_proto skep_proto_wire skep_client_ddl skep_client_session
-  skep_arrow_s3 skep_storage_remote skep_storage_trash skep_storage_compact skep_client_table skep_client_catalog
-  skep_client_ingest skep_client_sql_engine skep_client_sql)
-install(TARGETS ${SKEP_CLIENT_ROOMS} EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)
+# ---- client library: the static archives below the public headers ----
+install(TARGETS skep_arrow skep_arrow_s3 skep_parquet skep_orc_proto skep_storage skep_proto skep_wire skep_client
+        EXPORT SkepTargets ARCHIVE DESTINATION "${SKEP_PRIVATE_LIBDIR}" COMPONENT dev)
 install(EXPORT SkepTargets NAMESPACE Skep:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/Skep" COMPONENT dev)
 install(DIRECTORY client/include/skep DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT dev FILES_MATCHING PATTERN "*.h")
 # Public headers say "storage/model/ids.h", as the sources do; the package adds include/skep to the search path.

@@ -1,94 +1,134 @@
-# One library and one test program per module.
+# Libraries, test programs and the batches in which they are compiled.
 #
-#   skep_module(storage_acid PUBLIC skep::storage_model PRIVATE absl::strings)
-#   skep_test(storage_acid_test DEPS skep::storage_acid LABELS unit)
-#
-# PUBLIC lists what the module's headers include, PRIVATE what only its .cc files include. Both functions also take the
-# arguments of skep_sources.
+# Most of the compiler's time goes into the headers and templates that each translation unit repeats. So the sources are
+# compiled in batches, which are the same in every configuration. A batch should take at most 40 seconds, since an edit
+# costs that much. The names in the anonymous namespaces of its files must differ, which the test layering_batches checks.
 include(SkepOptions)
 include(SkepProfiles)
-include(SkepQuickBuild)
-include(SkepUnity)
 
-# Adds sources to a target, in unity batches and with a precompiled header. All lists hold glob patterns.
+option(SKEP_UNITY "Compile sources in batches" ON)
+
+# Adds one batch to a target. Each further argument is a glob pattern, or a directory, which stands for all sources below
+# it. A file belongs to the first batch of the target that names it.
 #
-#   PROFILE     see SkepProfiles.cmake; default: core
-#   SOURCES     default: *.cc
-#   EXCLUDE     files that belong to another target
-#   ALONE       files to keep out of unity batches
-#   APART       files to batch apart from the others, because they share an expensive header
-#   HOT         files of a module that run for each row or data file, which even the quick build optimises
-#   VECTORIZED  the same, and other optimised builds compile them at -O3
+#   skep_batch(TARGET NAME pattern... [EXCLUDE pattern...] [HOT])
+#
+# HOT marks code that runs for each row or data file. Every configuration optimises it.
+function(skep_batch target name)
+  cmake_parse_arguments(ARG "HOT" "" "EXCLUDE" ${ARGN})
+  _skep_find_sources(sources ${ARG_UNPARSED_ARGUMENTS})
+  _skep_find_sources(excluded ${ARG_EXCLUDE})
+  get_property(taken TARGET ${target} PROPERTY SKEP_SOURCES)
+  list(REMOVE_ITEM sources ${excluded} ${taken})
+  set_property(TARGET ${target} APPEND PROPERTY SKEP_SOURCES ${sources})
+  if(SKEP_UNITY)
+    # Relative names let ccache share the result between checkouts.
+    string(REPLACE "${PROJECT_SOURCE_DIR}/" "" sources "${sources}")
+    list(TRANSFORM sources REPLACE ".+" "#include \"\\0\"\n")
+    list(JOIN sources "" content)
+    set(sources "${PROJECT_BINARY_DIR}/batches/${target}.${name}.cc")
+    file(CONFIGURE OUTPUT "${sources}" CONTENT "${content}")
+    set_property(TARGET skep_options APPEND PROPERTY SKEP_BATCHES "${sources}")
+    if(ARG_HOT)
+      _skep_hot_part(${target})
+      set(target ${target}_hot)
+    endif()
+  endif()
+  target_sources(${target} PRIVATE ${sources})
+endfunction()
+
+function(_skep_find_sources result)
+  set(${result})
+  foreach(pattern IN LISTS ARGN)
+    cmake_path(ABSOLUTE_PATH pattern NORMALIZE)
+    if(IS_DIRECTORY "${pattern}")
+      cmake_path(APPEND pattern *.cc)
+      file(GLOB_RECURSE found CONFIGURE_DEPENDS "${pattern}")
+    else()
+      file(GLOB found CONFIGURE_DEPENDS "${pattern}")
+    endif()
+    if(NOT found)
+      message(FATAL_ERROR "No source matches ${pattern}: correct the name, or take it out of this list")
+    endif()
+    list(APPEND ${result} ${found})
+  endforeach()
+  list(REMOVE_DUPLICATES ${result})
+  list(SORT ${result})
+  return(PROPAGATE ${result})
+endfunction()
+
+# The hot batches of a library need a target of their own, because a precompiled header is built for one level of optimisation.
+function(_skep_hot_part library)
+  set(hot ${library}_hot)
+  if(TARGET ${hot})
+    return()
+  endif()
+  add_library(${hot} OBJECT)
+  skep_use_profile(${hot} hot)
+  get_property(libraries TARGET ${library} PROPERTY LINK_LIBRARIES)
+  target_link_libraries(${hot} PRIVATE ${libraries})
+  target_sources(${library} PRIVATE "$<TARGET_OBJECTS:${hot}>")
+  # The linker keeps the first copy of a template that it meets, so programs link the optimised objects first.
+  target_link_options(${library} INTERFACE "$<BUILD_INTERFACE:$<TARGET_OBJECTS:${hot}>>")
+endfunction()
+
+# The static library skep::NAME, to which skep_batch adds the sources. PUBLIC lists what its headers include, and PRIVATE
+# what only its sources include.
+function(skep_library name)
+  cmake_parse_arguments(ARG "" "" "PUBLIC;PRIVATE" ${ARGN})
+  add_library(skep_${name} STATIC)
+  add_library(skep::${name} ALIAS skep_${name})
+  skep_use_profile(skep_${name} product)
+  target_link_libraries(skep_${name} PUBLIC ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
+endfunction()
+
+# Gives a small target its sources as one batch. PROFILE defaults to "product", and SOURCES to *.cc.
 function(skep_sources target)
-  cmake_parse_arguments(ARG "MODULE" "PROFILE" "SOURCES;EXCLUDE;ALONE;APART;HOT;VECTORIZED" PROFILE core ${ARGN})
+  cmake_parse_arguments(ARG "" "PROFILE" "SOURCES;EXCLUDE" PROFILE product ${ARGN})
   if(NOT ARG_SOURCES)
     set(ARG_SOURCES *.cc)
   endif()
-  foreach(kind SOURCES EXCLUDE ALONE APART HOT VECTORIZED)
-    set(files)
-    foreach(pattern IN LISTS ARG_${kind})
-      file(GLOB found CONFIGURE_DEPENDS ${pattern})
-      if(NOT found AND kind MATCHES "HOT|VECTORIZED")  # it would only make the program slow
-        message(FATAL_ERROR "${target}: no file matches ${kind} ${pattern}")
-      endif()
-      list(APPEND files ${found})
-    endforeach()
-    list(SORT files)
-    set(ARG_${kind} ${files})
-  endforeach()
-  list(REMOVE_ITEM ARG_SOURCES ${ARG_EXCLUDE} ${ARG_ALONE} ${ARG_VECTORIZED})
-  target_sources(${target} PRIVATE ${ARG_ALONE})
   skep_use_profile(${target} ${ARG_PROFILE})
-  if(SKEP_QUICK_BUILD AND ARG_MODULE)  # SkepQuickBuild.cmake makes the batches
-    list(APPEND ARG_HOT ${ARG_VECTORIZED})
-    list(REMOVE_DUPLICATES ARG_HOT)
-    list(REMOVE_ITEM ARG_SOURCES ${ARG_HOT})
-    set_target_properties(${target} PROPERTIES SKEP_SOURCES "${ARG_SOURCES}" SKEP_HOT "${ARG_HOT}")
-    return()
-  endif()
-  list(REMOVE_ITEM ARG_SOURCES ${ARG_APART})
-  skep_unity_batches(ordinary ${target} ${ARG_SOURCES})
-  skep_unity_batches(apart ${target}_apart ${ARG_APART})
-  skep_unity_batches(vectorized ${target}_vectorized ${ARG_VECTORIZED})
-  if(vectorized AND NOT SKEP_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    set_source_files_properties(${vectorized} PROPERTIES COMPILE_OPTIONS -O3 SKIP_PRECOMPILE_HEADERS ON)
-  endif()
-  target_sources(${target} PRIVATE ${ordinary} ${apart} ${vectorized})
+  skep_batch(${target} all ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE})
 endfunction()
 
 # Generated code is not ours to check, and instrumented it takes twice as long to compile. ThreadSanitizer
 # needs it instrumented: the linker may take its copies of inline functions, and their atomics, for the whole program.
 function(skep_generated target)
-  target_compile_options(${target} PRIVATE -g0)
   if(SKEP_SANITIZE AND NOT SKEP_SANITIZE MATCHES "thread")
     target_compile_options(${target} PRIVATE -fno-sanitize=all)
   endif()
 endfunction()
 
-function(skep_module name)
-  cmake_parse_arguments(ARG "" "PROFILE" "PUBLIC;PRIVATE;SOURCES;EXCLUDE;ALONE;APART;HOT;VECTORIZED" PROFILE core ${ARGN})
-  add_library(skep_${name} STATIC)
-  add_library(skep::${name} ALIAS skep_${name})
-  skep_sources(skep_${name} MODULE PROFILE ${ARG_PROFILE} SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE} ALONE ${ARG_ALONE}
-               APART ${ARG_APART} HOT ${ARG_HOT} VECTORIZED ${ARG_VECTORIZED})
-  target_link_libraries(skep_${name} PUBLIC ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
-  target_include_directories(skep_${name} PUBLIC "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
-endfunction()
-
-# PROFILE defaults to "test" and LABELS to "unit". Tests run from the source root, so relative fixture paths work.
-function(skep_test name)
-  cmake_parse_arguments(ARG "" "PROFILE;TIMEOUT" "DEPS;LABELS;SOURCES;EXCLUDE;ALONE" PROFILE test TIMEOUT 900 ${ARGN})
+# A test that runs a program of this build, or a script with such programs as arguments. LABELS defaults to "unit". Tests
+# run from the source root, so relative fixture paths work. tests/run.sh builds the REQUIRED_FILES of the suites that it runs.
+#
+#   skep_suite(NAME COMMAND word... [NEEDS target...] [LABELS label...] [TIMEOUT seconds])
+function(skep_suite name)
+  cmake_parse_arguments(ARG "" "TIMEOUT" "COMMAND;NEEDS;LABELS" TIMEOUT 900 ${ARGN})
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)
   endif()
-  add_executable(${name})
-  skep_sources(${name} PROFILE ${ARG_PROFILE} SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE} ALONE ${ARG_ALONE})
-  skep_link_hot_first(${name})
-  target_link_libraries(${name} PRIVATE skep::testing ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  list(GET ARG_COMMAND 0 program)
+  if(TARGET ${program})
+    list(APPEND ARG_NEEDS ${program})
+  endif()
+  list(TRANSFORM ARG_NEEDS REPLACE ".+" "$<TARGET_FILE:\\0>")
   if(SKEP_SANITIZE)
     math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")  # instrumented code takes two to ten times as long
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT "${SKEP_TEST_ENVIRONMENT}")
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
+  add_test(NAME ${name} COMMAND ${ARG_COMMAND} COMMAND_EXPAND_LISTS WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} REQUIRED_FILES "${ARG_NEEDS}"
+                       ENVIRONMENT "${SKEP_TEST_ENVIRONMENT}" SKIP_RETURN_CODE 77)
+endfunction()
+
+# A GoogleTest program. It takes the arguments of skep_sources, and LABELS and TIMEOUT.
+#
+#   skep_test(storage_acid_test DEPS skep::storage)
+function(skep_test name)
+  cmake_parse_arguments(ARG "" "TIMEOUT" "DEPS;LABELS;SOURCES;EXCLUDE" TIMEOUT 900 ${ARGN})
+  add_executable(${name})
+  skep_sources(${name} PROFILE test SOURCES ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE})
+  target_link_libraries(${name} PRIVATE skep::testing ${ARG_DEPS} GTest::gmock GTest::gtest_main)
+  skep_suite(${name} COMMAND ${name} LABELS ${ARG_LABELS} TIMEOUT ${ARG_TIMEOUT})
 endfunction()

@@ -1,25 +1,44 @@
 # Compiler and linker flags of all targets.
 add_library(skep_options INTERFACE)
-target_include_directories(skep_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>")
+target_include_directories(skep_options INTERFACE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/client/include")
 # Options structs are filled with designated initialisers: what is not named keeps its default.
 target_compile_options(skep_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(skep_options INTERFACE -Wthread-safety)
-  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # so that ccache can keep precompiled headers
-  # The quick start must not stop at a warning that only another version of the compiler knows.
-  if((SKEP_QUICK_BUILD OR SKEP_CONDA_PREFIX) AND NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
-    set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
-    add_compile_options(-Wno-deprecated-declarations)  # the replacements are not in Debian 12's libraries
-  endif()
 else()
   # GCC takes the files of a unity batch for headers.
   target_compile_options(skep_options INTERFACE -Wno-subobject-linkage)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-    # At -O3, GCC 12 reports false overflows in "literal" + std::string.
-    target_compile_options(skep_options INTERFACE -Wno-stringop-overflow)
-  endif()
   # No garbage collection below 1 GiB, which saves a sixth of the compile time.
   add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
+# A build must not stop at a warning that only another compiler knows.
+if(NOT CMAKE_CXX_COMPILER_ID MATCHES "Clang" OR NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^14\\.")
+  set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
+  add_compile_options(-Wno-deprecated-declarations)  # the replacements are not in Debian 12's libraries
+endif()
+
+# The build type only chooses the default level of optimisation, which a target overrides with the property SKEP_OPTIMIZE.
+# Such a target has the same commands in every build type, so ccache shares its objects between them.
+set(SKEP_OPTIMIZE -O2)
+set(SKEP_OPTIMIZE_HOT -O3)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set(SKEP_OPTIMIZE -O0)
+endif()
+if(SKEP_SANITIZE)
+  set(SKEP_OPTIMIZE_HOT -O1)
+endif()
+set(CMAKE_CXX_FLAGS_DEBUG "")
+set(CMAKE_CXX_FLAGS_RELEASE "")
+add_compile_definitions(NDEBUG)
+add_compile_options("$<IF:$<BOOL:$<TARGET_PROPERTY:SKEP_OPTIMIZE>>,$<TARGET_PROPERTY:SKEP_OPTIMIZE>,${SKEP_OPTIMIZE}>")
+
+if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)  # the compiler is faster on huge pages
+  find_program(SKEP_CCACHE ccache)
+  if(SKEP_CCACHE)
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
+         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime "${SKEP_CCACHE}")
+  endif()
 endif()
 
 # Libraries and programs can share a precompiled header only if they agree on these flags and on fmt's macros.
@@ -31,16 +50,13 @@ add_compile_options(-fsigned-char -ffp-contract=off)
 
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold SKEP_USE_MOLD)
-if(SKEP_USE_MOLD AND NOT SKEP_SANITIZE)
+if(SKEP_USE_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
 if(SKEP_SANITIZE)
-  # -O1: instrumented code compiles a third faster than at -O2 and finds the same. The standard library's own checks
-  # catch what stays inside an allocation: an index past size(), an empty optional. GCC takes instrumented code of
-  # optionals for uninitialised memory, and that of strings for overruns: those warnings are the other presets'.
-  add_compile_options("-fsanitize=${SKEP_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all -O1
-                      -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow)
+  # The standard library's own checks catch what stays inside an allocation: an index past size(), an empty optional.
+  add_compile_options("-fsanitize=${SKEP_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_compile_definitions(_GLIBCXX_ASSERTIONS SKEP_SANITIZED)
   # For every test and the programs it starts. What ThreadSanitizer sees inside libraries that are not instrumented
   # (gRPC, Arrow) says nothing.

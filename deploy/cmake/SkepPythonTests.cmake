@@ -54,11 +54,21 @@ function(skep_python_test name label)
   set(environment "SKEPD=$<TARGET_FILE:skepd>" "SKEPCTL=$<TARGET_FILE:skepctl>" "PYTHONPATH=${path}"
                   "SKEP_DESCRIPTORS=${PROJECT_BINARY_DIR}/proto/descriptor_set"
                   ${SKEP_TEST_ENVIRONMENT} ${SUITE_ENVIRONMENT} ${ARG_ENVIRONMENT})
+  if(TARGET skep_fork_server)
+    list(APPEND environment "SKEP_FORK_SERVER=$<TARGET_FILE:skep_fork_server>")
+  endif()
   set(timeout 7200)
   if(label STREQUAL e2e)
     set(timeout 3600)
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout} ENVIRONMENT "${environment}")
+  # The test needs the programs that its environment names.
+  string(REGEX MATCHALL "\\$<TARGET_FILE:[a-z_]+>" required "${environment}")
+  list(APPEND required "${PROJECT_BINARY_DIR}/tests/support/hive/hive_setup/Setup.py")
+  if(SKEP_BUILD_PYTHON)
+    list(APPEND required "$<TARGET_FILE:skep_python>")
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout} ENVIRONMENT "${environment}"
+                       REQUIRED_FILES "${required}")
 endfunction()
 
 function(_skep_find_python_tests)

@@ -1,6 +1,7 @@
 # What a ThreadSanitizer build needs to work with the distribution's libraries, which are not instrumented.
 #
-# Under the sanitizer's macro protobuf's map fields grow by two members that the compiled library does not know.
+# Under the sanitizer's macro, which Clang 14 lacks, protobuf's map fields grow by two members that the compiled library does
+# not know.
 add_compile_options(-U__SANITIZE_THREAD__)
 # Without that macro, shared_ptr would read both its counts in one load, which the sanitizer reports as a race.
 add_compile_definitions(_GLIBCXX_TSAN=1)

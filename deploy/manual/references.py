@@ -30,7 +30,7 @@ def main() -> None:
     options = parser.parse_args()
     for program in (options.skepctl, options.skepd):
         if not os.access(program, os.X_OK):
-            parser.error(f"there is no program {program}; run deploy/quick-build.sh first")
+            parser.error(f"there is no program {program}; run deploy/build.sh dev first")
     for path, text in pages(options.skepctl, options.skepd).items():
         path.write_text(text, encoding="utf-8")
 

@@ -1,5 +1,3 @@
+# The sources of this directory are compiled with those of client/hive.
 include(SkepThrift)
-
 skep_thrift_library(skep_proto_hive_types hive)
-skep_module(proto_hive
-  PUBLIC skep_proto_hive_types skep::storage_model)

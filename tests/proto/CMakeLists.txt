@@ -1,3 +1,1 @@
-skep_test(proto_wire_test PROFILE test_rpc
-  DEPS skep::server_rpc_commands
-  LABELS unit)
+skep_test(proto_wire_test DEPS skep::server)

@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
+from tests.support import fork_server
+
 SKEPD, SKEPCTL = os.environ["SKEPD"], os.environ["SKEPCTL"]
 PATIENCE = 120.0  # seconds, for anything that must end, on a loaded machine
 
@@ -37,8 +39,10 @@ def command_with(settings: Mapping[str, object]) -> list[str]:
 
 def run(command: Iterable[object], **options: Any) -> subprocess.CompletedProcess[str]:
     """Runs a program to its end, and captures its output."""
-    return subprocess.run(list(map(str, command)), capture_output=True, encoding="utf-8", timeout=PATIENCE, check=False,
-                          **options)
+    words, env = list(map(str, command)), options.get("env") or os.environ
+    if words[0] == SKEPCTL and options.keys() <= {"input", "env", "cwd"} and fork_server.can_run(env):
+        return fork_server.run(words, options.get("input") or "", env, options.get("cwd") or ".", PATIENCE)
+    return subprocess.run(words, capture_output=True, encoding="utf-8", timeout=PATIENCE, check=False, **options)
 
 
 class Skepd(subprocess.Popen[bytes]):

@@ -13,29 +13,28 @@ if(NOT TARGET skepd OR NOT TARGET skepctl OR NOT TARGET skep_orders)
   return()
 endif()
 
-skep_test(e2e_test PROFILE test_arrow
+skep_test(e2e_test
   SOURCES */*_test.cc ../storage/format/made_file.cc EXCLUDE errors/*.cc store/kill_test.cc compaction/hive_reads_test.cc
-  DEPS skep_e2e skep::client_ingest skep::client_sql skep::storage_format skep::orc_proto nlohmann_json::nlohmann_json LABELS e2e)
-skep_test(e2e_bad_input_test PROFILE test_arrow SOURCES errors/*.cc
-  DEPS skep_e2e skep::client_sql skep::arrow LABELS e2e TIMEOUT 900)
+  DEPS skep_e2e skep::client skep::orc_proto LABELS e2e)
+skep_test(e2e_bad_input_test SOURCES errors/*.cc DEPS skep_e2e skep::client LABELS e2e TIMEOUT 900)
 skep_test(e2e_kill_test SOURCES store/kill_test.cc DEPS skep_e2e LABELS e2e TIMEOUT 1800)
 
-add_test(NAME service_files COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations/service_files.sh" "${CMAKE_BINARY_DIR}/deploy/skepd.service"
-         "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.sysusers" "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.tmpfiles")
-set_tests_properties(service_files PROPERTIES LABELS e2e SKIP_RETURN_CODE 77)
+skep_suite(service_files COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations/service_files.sh" "${CMAKE_BINARY_DIR}/deploy/skepd.service"
+         "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.sysusers" "${CMAKE_SOURCE_DIR}/deploy/systemd/skep.tmpfiles"
+           LABELS e2e)
 if(NOT SKEP_SANITIZE)
-  add_test(NAME file_access COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/security/file_access_test.sh" "$<TARGET_FILE:skepd>"
-           "$<TARGET_FILE:skepctl>" "$<TARGET_FILE:skep_orders>")
-  set_tests_properties(file_access PROPERTIES LABELS e2e SKIP_RETURN_CODE 77 TIMEOUT 300)
-  add_test(NAME install COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/getting-started/install_test.sh" "${CMAKE_BINARY_DIR}" "${CMAKE_SOURCE_DIR}")
-  set_tests_properties(install PROPERTIES LABELS e2e TIMEOUT 600)
+  skep_suite(file_access COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/security/file_access_test.sh" "$<TARGET_FILE:skepd>"
+           "$<TARGET_FILE:skepctl>" "$<TARGET_FILE:skep_orders>"
+           NEEDS skepd skepctl skep_orders LABELS e2e TIMEOUT 300)
+  skep_suite(install COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/getting-started/install_test.sh" "${CMAKE_BINARY_DIR}" "${CMAKE_SOURCE_DIR}"
+           NEEDS skepd skepctl LABELS e2e TIMEOUT 600)
 endif()
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/dev")
   add_test(NAME quickstart COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/getting-started/quickstart_test.sh" "${CMAKE_SOURCE_DIR}")
   set_tests_properties(quickstart PROPERTIES LABELS e2e TIMEOUT 900 RUN_SERIAL ON)
 endif()
-if(NOT SKEP_QUICK_BUILD AND NOT SKEP_SANITIZE)
-  skep_test(interop_test PROFILE test_arrow SOURCES compaction/hive_reads_test.cc ../storage/compact/hive_tables.cc
-    DEPS skep::storage_compact skep::client_ddl skep::arrow nlohmann_json::nlohmann_json absl::strings fmt::fmt
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  skep_test(interop_test SOURCES compaction/hive_reads_test.cc ../storage/compact/hive_tables.cc
+    DEPS skep::client
     LABELS interop TIMEOUT 1800)
 endif()

@@ -103,13 +103,6 @@ struct DropOptions {
 // A client's connection to one server: a channel for calls, another with its own thread for the
 // heartbeats of all its transactions. One per process and server is enough. Transactions keep what
 // they need of it alive. Thread-safe.
-//
-// The CMake target Skep::client links all methods. They are defined in these of its libraries:
-//   skep_client_sql      Connect, because writers need SQL for DEFAULT and CHECK; Sql
-//   skep_client_ingest   Ingest
-//   skep_client_catalog  AlterColumns, AddPartitions, DropPartitions, TruncateTable, ExportTable,
-//                        Import
-//   skep_client_session  all others, which touch no table's files
 class Session {
  public:
   // Connects lazily: the first call finds out whether a server is there. Errors: kInvalidRequest

@@ -1,5 +1,4 @@
 add_executable(scan_bench)
-skep_sources(scan_bench PROFILE arrow SOURCES *.cc ../rpc/figure.cc ALONE ../orc/bench_rows.cc)
-target_link_libraries(scan_bench PRIVATE skep_options skep::client_table fmt::fmt)
-add_test(NAME scan_bench_smoke COMMAND scan_bench 20000)
-set_tests_properties(scan_bench_smoke PROPERTIES LABELS e2e TIMEOUT 120)
+skep_sources(scan_bench SOURCES *.cc ../rpc/figure.cc ../orc/bench_rows.cc)
+target_link_libraries(scan_bench PRIVATE skep::client)
+skep_suite(scan_bench_smoke COMMAND scan_bench 20000 LABELS e2e TIMEOUT 120)

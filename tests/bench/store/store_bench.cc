@@ -1,7 +1,7 @@
 // What one unit costs: per_record is the whole unit, sync included, over
 // its effects; per_call over the calls that made them. CPU is that of the
 // appending thread. Run where the data directory would be:
-//   TMPDIR=/var/tmp build/dev/tests/bench/store/store_bench
+//   TMPDIR=/var/tmp build/release/tests/bench/store/store_bench
 //       --benchmark_repetitions=5 --benchmark_enable_random_interleaving=true
 // On tmpfs (TMPDIR=/dev/shm) the sync costs nothing and the rest is CPU.
 

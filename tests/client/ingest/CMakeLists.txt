@@ -1,1 +1,1 @@
-skep_test(client_ingest_test DEPS skep::client_ingest skep::arrow)
+skep_test(client_ingest_test DEPS skep::client)

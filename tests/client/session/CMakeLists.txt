@@ -1,2 +1,1 @@
-skep_test(client_session_test PROFILE test_rpc
-  DEPS skep::client_session skep::proto_stubs skep::proto_wire skep::server_rpc nlohmann_json::nlohmann_json)
+skep_test(client_session_test DEPS skep::client skep::proto_stubs skep::server)

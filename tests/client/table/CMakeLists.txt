@@ -1,2 +1,1 @@
-skep_test(client_table_test PROFILE test_arrow
-  DEPS skep::client_table skep::arrow)
+skep_test(client_table_test DEPS skep::client)

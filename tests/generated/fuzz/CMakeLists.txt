@@ -1,36 +1,24 @@
 add_library(skep_fuzz STATIC)
-skep_sources(skep_fuzz PROFILE test_arrow SOURCES log_*_fuzz.cc orc_fuzz.cc ../../storage/format/made_file.cc)
-target_link_libraries(skep_fuzz PUBLIC skep::storage_meta PRIVATE skep::testing skep::storage_format skep::orc_proto)
-skep_test(fuzz_test
-  SOURCES corpus.cc fuzz_test.cc
-  DEPS skep_fuzz)
+skep_sources(skep_fuzz PROFILE test SOURCES log_*_fuzz.cc orc_fuzz.cc ../../storage/format/made_file.cc)
+target_link_libraries(skep_fuzz PUBLIC skep::meta PRIVATE skep::testing skep::orc_proto)
+skep_test(fuzz_test SOURCES corpus.cc fuzz_test.cc DEPS skep_fuzz)
 target_compile_definitions(fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
-# The parsers of what users and other servers send, in groups with the libraries that they need.
-set(sql_libraries skep_client_sql skep_client_sql_engine skep_client_ddl)
-set(row_files_libraries skep_client_ingest skep_client_catalog skep_storage_format skep_client_ddl)
-set(message_libraries skep_client_kafka skep_client_ddl nlohmann_json::nlohmann_json)
-set(thrift_libraries skep_server_thrift skep_server_thrift_service skep_proto_hive)
-set(remote_libraries skep_storage_remote)
-skep_test(parser_fuzz_test PROFILE test_arrow
+# The parsers of what users and other servers send.
+set(parser_libraries skep::cli skep::server skep_server_thrift_service)
+skep_test(parser_fuzz_test
   SOURCES corpus.cc parsers_test.cc sql_fuzz.cc row_files_fuzz.cc message_fuzz.cc thrift_fuzz.cc remote_fuzz.cc
-  DEPS ${sql_libraries} ${row_files_libraries} ${message_libraries} ${thrift_libraries} ${remote_libraries})
+  DEPS ${parser_libraries})
 target_compile_definitions(parser_fuzz_test PRIVATE SKEP_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL make_corpus.cc orc_corpus.cc ../../storage/format/random_rows.cc)
-target_link_libraries(make_fuzz_corpus PRIVATE skep_options skep::testing skep::storage_format skep::orc_proto skep_fuzz)
+target_link_libraries(make_fuzz_corpus PRIVATE skep_options skep::testing skep::storage skep::orc_proto skep_fuzz)
 
-# With libFuzzer the same entries, led by coverage: fuzz_<entry> DIR. Its runtime is a package of its own, so it is asked
-# for.
-include(CheckCXXSourceCompiles)
-set(CMAKE_REQUIRED_FLAGS "-fsanitize=fuzzer")
-check_cxx_source_compiles(
-  "extern \"C\" int LLVMFuzzerTestOneInput(const unsigned char*, unsigned long) { return 0; }" SKEP_HAS_LIBFUZZER)
-unset(CMAKE_REQUIRED_FLAGS)
-# The fuzzers replace single files of a library with instrumented ones, which a unity batch does not allow.
-if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
+# With libFuzzer the same entries, led by coverage: fuzz_<entry> DIR. The fuzzers replace single files of a library with
+# instrumented ones, which a batch does not allow.
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
   # Of the code that is fuzzed, once more: with its edges counted, and watched.
-  set(instrumented -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
+  set(instrumented -O1 -g1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all)
   set(log_sources
     log_record_fuzz.cc log_segment_fuzz.cc ${CMAKE_SOURCE_DIR}/storage/meta/log/field_io.cc
     ${CMAKE_SOURCE_DIR}/storage/meta/log/record.cc ${CMAKE_SOURCE_DIR}/storage/meta/log/segment.cc
@@ -42,18 +30,19 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
     target_compile_definitions(fuzz_${name} PRIVATE SKEP_FUZZ_ENTRY=Fuzz${entry})
     target_compile_options(fuzz_${name} PRIVATE ${instrumented})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer,address,undefined)
-    target_link_libraries(fuzz_${name} PRIVATE skep_options skep::storage_meta)
+    target_link_libraries(fuzz_${name} PRIVATE skep::meta)
     add_test(NAME fuzz_${name}
              COMMAND fuzz_${name} -runs=20000 -max_len=4096 "${CMAKE_CURRENT_BINARY_DIR}/${name}"
                      "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
     file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/${name}")
     set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 300)
   endforeach()
-  get_target_property(format_sources skep_storage_format SOURCES)
-  get_target_property(format_libraries skep_storage_format LINK_LIBRARIES)
+  file(GLOB_RECURSE format_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/storage/format/*.cc")
+  get_target_property(format_libraries skep_storage LINK_LIBRARIES)
   add_library(fuzzed_format OBJECT orc_fuzz.cc ../../storage/format/made_file.cc ${format_sources})
   target_compile_options(fuzzed_format PRIVATE ${instrumented})
-  target_link_libraries(fuzzed_format PUBLIC ${format_libraries} skep_options)
+  target_link_libraries(fuzzed_format PUBLIC skep::storage ${format_libraries} skep_options)
+  target_include_directories(fuzzed_format SYSTEM PRIVATE "${SKEP_LZOKAY_DIR}")
   foreach(entry OrcFile OrcTail OrcColumn OrcStripeFooter OrcIntegers OrcBytes)
     string(REGEX REPLACE "([a-z])([A-Z])" "\\1_\\2" name ${entry})
     string(TOLOWER ${name} name)
@@ -70,14 +59,14 @@ if(SKEP_HAS_LIBFUZZER AND NOT SKEP_SANITIZE AND NOT SKEP_UNITY)
   endforeach()
 
   # A program for each of ENTRIES in `group`_fuzz.cc. SOURCES are instrumented, and take the place of their objects in
-  # the group's libraries.
+  # the libraries.
   function(skep_parser_fuzzers group)
     cmake_parse_arguments(ARG "" "" "ENTRIES;SOURCES" ${ARGN})
     list(TRANSFORM ARG_SOURCES PREPEND "${CMAKE_SOURCE_DIR}/")
     file(GLOB sources CONFIGURE_DEPENDS ${ARG_SOURCES})
     add_library(fuzzed_${group} OBJECT ${group}_fuzz.cc ${sources})
     target_compile_options(fuzzed_${group} PRIVATE ${instrumented})
-    target_link_libraries(fuzzed_${group} PUBLIC skep_options skep::testing ${${group}_libraries})
+    target_link_libraries(fuzzed_${group} PUBLIC skep_options skep::testing ${parser_libraries})
     foreach(entry ${ARG_ENTRIES})
       string(REGEX REPLACE "([a-z0-9])([A-Z])" "\\1_\\2" name ${entry})
       string(TOLOWER ${name} name)

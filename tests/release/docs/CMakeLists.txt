@@ -1,10 +1,9 @@
-add_test(NAME docs_names COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_names.sh" "${CMAKE_SOURCE_DIR}")
+skep_suite(docs_names COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_names.sh" "${CMAKE_SOURCE_DIR}")
 # The check itself must be able to fail.
-add_test(NAME docs_names_catches COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_catches.sh" "${CMAKE_CURRENT_SOURCE_DIR}")
-add_test(NAME docs_rules COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_rules.sh" "${CMAKE_SOURCE_DIR}")
-add_test(NAME docs_links COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_links.py" "${CMAKE_SOURCE_DIR}")
-add_test(NAME docs_installed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_installed.sh" "${CMAKE_SOURCE_DIR}")
-set_tests_properties(docs_names docs_names_catches docs_rules docs_links docs_installed PROPERTIES LABELS unit)
+skep_suite(docs_names_catches COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_catches.sh" "${CMAKE_CURRENT_SOURCE_DIR}")
+skep_suite(docs_rules COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_rules.sh" "${CMAKE_SOURCE_DIR}")
+skep_suite(docs_links COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_links.py" "${CMAKE_SOURCE_DIR}")
+skep_suite(docs_installed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_installed.sh" "${CMAKE_SOURCE_DIR}")
 
 skep_python_tests(docs PATH deploy/manual INTEROP site browser)
 if(NOT SKEP_BUILD_PYTHON)  # the examples need the package

@@ -23,4 +23,10 @@ for name in reads.cc sleeps.cc 'out of date for storage/meta/lease.cc'; do
   grep -q "$name" <<<"$output" || { echo "not noticed: $name"; echo "$output"; exit 1; }
 done
 grep -q fine.cc <<<"$output" && { echo "a use of Clock was refused"; exit 1; }
+printf 'namespace skep::a {\nnamespace {\nint Quote(int n);\n}  // namespace\n}\n' > "$tree/local.cc"
+printf 'namespace skep::a {\nint n = Quote(0.5);\n}\n' > "$tree/captured.cc"
+printf 'namespace skep::a {\nint m = skep::Quote("Quote");  // Quote\n}\n' > "$tree/fine.cc"
+printf '#include "%s.cc"\n' local captured fine > "$tree/batch.cc"
+output="$("$here/check_batches.py" "$tree" "$tree/batch.cc" 2>&1)" && { echo "a collision in a batch was not noticed"; exit 1; }
+[[ "$output" == "captured.cc: Quote "* && "$output" != *fine.cc* ]] || { echo "wrong report: $output"; exit 1; }
 echo "every kind of violation is noticed"

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../../.."
 (($# == 0)) || { sed -n '2,4p' "$0"; exit 2; }
 deploy/setup.sh --tests
 deploy/setup.sh --arm64
-cmake --preset arm64 -DSKEP_QUICK_BUILD=ON >/dev/null
+cmake --preset arm64 -DSKEP_BUILD_TESTS=ON >/dev/null
 cmake --build build/arm64 -j "$(nproc)" --target skepd skepctl storage_base_test storage_format_test exchange_orc_files
 
 work="$(mktemp -d)"

@@ -1,1 +1,1 @@
-skep_test(server_access_test DEPS skep::server_access)
+skep_test(server_access_test DEPS skep::server)

@@ -1,3 +1,1 @@
-skep_test(txn_conformance_test PROFILE test_rpc
-  DEPS skep::server_rpc skep::server_loop fmt::fmt
-  LABELS conformance)
+skep_test(txn_conformance_test DEPS skep::server LABELS conformance)

@@ -1,10 +1,6 @@
 # Settings, systemd, sockets: quick. The process itself: e2e.
-skep_test(server_daemon_test EXCLUDE process_test.cc
-  DEPS skep::server_daemon skep::proto_hive skep::storage_fs)
+skep_test(server_daemon_test EXCLUDE process_test.cc DEPS skep::server)
 
-skep_test(server_daemon_process_test PROFILE test_rpc
-  SOURCES process_test.cc
-  DEPS skep::storage_fs skep::proto_wire skep::proto_stubs
-  LABELS e2e)
+skep_test(server_daemon_process_test SOURCES process_test.cc DEPS skep::wire skep::proto_stubs LABELS e2e)
 add_dependencies(server_daemon_process_test skepd)
 target_compile_definitions(server_daemon_process_test PRIVATE SKEPD_PATH="$<TARGET_FILE:skepd>")

@@ -1,3 +1,1 @@
-skep_test(server_loop_test PROFILE test_rpc
-  DEPS skep::server_loop
-  LABELS unit)
+skep_test(server_loop_test DEPS skep::server)

@@ -1,1 +1,1 @@
-skep_test(metastore_conversion_test DEPS skep::server_metastore)
+skep_test(metastore_conversion_test DEPS skep::server)

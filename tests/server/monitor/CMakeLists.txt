@@ -1,1 +1,1 @@
-skep_test(server_monitor_test DEPS skep::server_monitor)
+skep_test(server_monitor_test DEPS skep::server)

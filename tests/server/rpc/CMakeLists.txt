@@ -1,3 +1,1 @@
-skep_test(server_rpc_test PROFILE test_rpc
-  DEPS skep::server_rpc skep::proto_stubs
-  LABELS unit)
+skep_test(server_rpc_test DEPS skep::server skep::proto_stubs)

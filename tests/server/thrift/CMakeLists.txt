@@ -1,1 +1,1 @@
-skep_test(server_thrift_test DEPS skep::server_thrift)
+skep_test(server_thrift_test DEPS skep::server)

@@ -1,2 +1,1 @@
-skep_test(storage_base_test
-  DEPS skep::storage_base)
+skep_test(storage_base_test)

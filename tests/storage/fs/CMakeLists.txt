@@ -1,2 +1,1 @@
-skep_test(storage_fs_test
-  DEPS skep::storage_fs)
+skep_test(storage_fs_test)

@@ -1,2 +1,1 @@
-skep_test(storage_model_test
-  DEPS skep::storage_model)
+skep_test(storage_model_test)

@@ -1,2 +1,1 @@
-skep_test(storage_table_test PROFILE test_arrow
-  DEPS skep::storage_table skep::arrow fmt::fmt)
+skep_test(storage_table_test)

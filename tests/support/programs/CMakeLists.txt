@@ -4,9 +4,8 @@ endif()
 
 # The daemon with points at which it kills itself: never installed.
 add_executable(skepd_crash)
-skep_sources(skepd_crash PROFILE cold SOURCES crash_points.cc skepd_crash.cc)
-skep_link_hot_first(skepd_crash)
-target_link_libraries(skepd_crash PRIVATE skep_options skep::server_daemon skep::storage_meta)
+skep_sources(skepd_crash SOURCES crash_points.cc skepd_crash.cc)
+target_link_libraries(skepd_crash PRIVATE skep::server)
 
 add_library(skep_e2e STATIC)
 skep_sources(skep_e2e PROFILE test SOURCES processes.cc)
@@ -16,3 +15,8 @@ target_compile_definitions(skep_e2e PRIVATE
   SKEP_SKEPD="$<TARGET_FILE:skepd>" SKEP_SKEPD_CRASH="$<TARGET_FILE:skepd_crash>"
   SKEP_SKEPCTL="$<TARGET_FILE:skepctl>" SKEP_EXAMPLE="$<TARGET_FILE:skep_orders>")
 add_dependencies(skep_e2e skepd skepd_crash skepctl skep_orders)
+
+if(NOT SKEP_SANITIZE AND NOT CMAKE_CROSSCOMPILING)  # a sanitizer must be the first library
+  add_library(skep_fork_server MODULE fork_server.cc)
+  target_link_libraries(skep_fork_server PRIVATE skep_options ${CMAKE_DL_LIBS})
+endif()

@@ -2,7 +2,7 @@ add_library(skep_testing STATIC)
 skep_sources(skep_testing PROFILE test EXCLUDE tsan_*.cc)
 add_library(skep::testing ALIAS skep_testing)
 target_include_directories(skep_testing PUBLIC "${CMAKE_SOURCE_DIR}")
-target_link_libraries(skep_testing PUBLIC skep::storage_base skep::storage_fs skep::storage_model GTest::gmock)
+target_link_libraries(skep_testing PUBLIC skep::storage GTest::gmock)
 
 # The simulated disk, which the tests of the store use even in builds without the simulation. It is its own target, so
 # that nobody else links SQLite.

@@ -1,1 +1,1 @@
-skep_python_tests(compaction ENVIRONMENT "SKEPD_CRASH=${PROJECT_BINARY_DIR}/tests/support/programs/skepd_crash")
+skep_python_tests(compaction ENVIRONMENT "SKEPD_CRASH=$<TARGET_FILE:skepd_crash>")

@@ -22,7 +22,7 @@ class WheelBuild(unittest.TestCase):
         self.succeed("cmake", "-S", ROOT, "-B", build, "-G", "Ninja", "-DSKBUILD=2", f"-DSKBUILD_METADATA_DIR={build}/metadata",
                      "-DCMAKE_BUILD_TYPE=Release", f"-DPython_EXECUTABLE={sys.executable}", "-DCMAKE_SUPPRESS_REGENERATION=ON")
         commands = self.succeed("ninja", "-C", build, "-n", "-v")
-        self.assertRegex(commands, r"-o client/python/skep/_native\S*\.so .*/libskep_client_sql\.a")
+        self.assertRegex(commands, r"-o client/python/skep/_native\S*\.so .*/libskep_client\.a")
         # CMake takes an unknown name without `::` for a library of the system.
         self.assertEqual(re.findall(r" -lskep\w*", commands), [])
         self.assertEqual({"server", "client/cli"} & {str(path.relative_to(build)) for path in Path(build).rglob("*")}, set())
