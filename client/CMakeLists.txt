@@ -20,5 +20,4 @@ skep_batch(skep_client rows HOT
   sql/kernels/time_patterns.cc sql/statements/writes/change_writer.cc)
 skep_batch(skep_client session session table)
 skep_batch(skep_client catalog catalog ingest)
-skep_batch(skep_client queries ddl sql/engine sql/kernels sql/rewrite sql/syntax sql/translate)
-skep_batch(skep_client statements sql/*.cc sql/statements)
+skep_batch(skep_client sql ddl sql EXCLUDE sql/extension)

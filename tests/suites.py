@@ -84,10 +84,10 @@ def reachable_modules() -> dict[str, set[str]]:
     lines = [line.split(":") for line in text_of(ROOT / "tests/release/layering/rules.txt").splitlines() if line[0] != "#"]
     reach = {module: {module, "storage/base", "storage/model", *allowed.split()} for module, allowed in lines}
     reach["client/include"] |= {"client/sql"}  # its functions are defined there and below
-    for middle in reach:
+    for middle, beyond in reach.items():
         for modules in reach.values():
             if middle in modules:
-                modules |= reach[middle]
+                modules |= beyond
     return reach
 
 

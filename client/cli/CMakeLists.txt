@@ -6,7 +6,6 @@ find_path(SKEP_RDKAFKA_INCLUDE_DIR librdkafka/rdkafka.h REQUIRED)
 skep_library(cli PUBLIC skep::client skep::hive PRIVATE skep::parquet CLI11::CLI11 PkgConfig::libedit pugixml::pugixml)
 target_include_directories(skep_cli SYSTEM PRIVATE "${SKEP_RDKAFKA_INCLUDE_DIR}")
 skep_batch(skep_cli rows HOT output/column_text.cc output/row_printer.cc output/separated.cc)
-skep_batch(skep_cli arguments arguments tool.cc)
 skep_batch(skep_cli commands . EXCLUDE main.cc)
 skep_batch(skep_cli integrations ../iceberg ../kafka ../metastore)
 

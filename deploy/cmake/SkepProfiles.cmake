@@ -4,6 +4,12 @@
 #   hot       always optimised, though less under a sanitizer
 #   test      never optimised; also has GoogleTest
 
+# By default the header would count as the system's, whose warnings are hidden.
+set(CMAKE_PCH_PROLOGUE "")
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")  # CMake's default also names the header's source, by a path that differs between builds
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+endif()
+
 function(_skep_define_profile name level)
   cmake_parse_arguments(ARG "" "" "HEADERS;DEPS" ${ARGN})
   set(source "${PROJECT_BINARY_DIR}/generated/empty.cc")

@@ -100,7 +100,7 @@ struct RawGlobal {
   bool utc = false;
 };
 
-std::string CheckOutput(const std::string& text) {
+std::string CheckOutputForm(const std::string& text) {
   std::vector<std::string> names;
   for (const auto& [name, output] : kOutputs) {
     if (text == name) return "";
@@ -146,7 +146,7 @@ void DefineGlobals(CLI::App& app, RawGlobal& raw, GlobalOptions& global) {
   app.add_option(
          "-o,--output", raw.output, "table, wide, json, jsonl, csv, tsv, hive, name or parquet")
       ->type_name("FORM")
-      ->check(CheckOutput);
+      ->check(CheckOutputForm);
   app.add_flag("--json", raw.json, "same as -o json: the server's reply, all pages joined");
   app.add_option("--timeout",
                  raw.timeout,

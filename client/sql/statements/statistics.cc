@@ -38,9 +38,9 @@ Relation StatisticsQuery(const Relation& table, const std::vector<size_t>& colum
 }
 
 // Null `names` means no columns, and an empty list all of them.
-absl::StatusOr<Statistics> Compute(Context& context,
-                                   const client::TableInfo& table,
-                                   const std::vector<std::string>* names) {
+absl::StatusOr<Statistics> ComputeStatistics(Context& context,
+                                             const client::TableInfo& table,
+                                             const std::vector<std::string>* names) {
   Translator translator = context.NewTranslator();
   const Relation rows = translator.TranslateTable(table.name);
   std::vector<size_t> columns;
@@ -68,7 +68,7 @@ absl::StatusOr<Statistics> Compute(Context& context,
 absl::Status ComputeAndStore(Context& context,
                              const client::TableInfo& table,
                              const std::vector<std::string>* names) {
-  SKEP_ASSIGN_OR_RETURN(Statistics statistics, Compute(context, table, names));
+  SKEP_ASSIGN_OR_RETURN(Statistics statistics, ComputeStatistics(context, table, names));
   SKEP_ASSIGN_OR_RETURN(std::optional<Statistics> earlier, LoadStatistics(context, table));
   if (earlier && earlier->valid) statistics.columns.merge(earlier->columns);
   SKEP_RETURN_IF_ERROR(context.transactions.EndStatement());
@@ -160,7 +160,7 @@ absl::Status UpdateStatistics(Context& context, const Name& name, const Partitio
   }
   SKEP_ASSIGN_OR_RETURN(std::optional<Statistics> statistics, LoadStatistics(context, table));
   if (!statistics || !statistics->valid) {
-    SKEP_ASSIGN_OR_RETURN(statistics, Compute(context, table, nullptr));
+    SKEP_ASSIGN_OR_RETURN(statistics, ComputeStatistics(context, table, nullptr));
   }
   for (const auto& [key, value] : values) {
     if (!SetStatistic(
