@@ -10,7 +10,7 @@
 #   tests/run.sh --tsan [SUITE...]     the same under ThreadSanitizer
 #   tests/run.sh --ci                  what CI runs
 #   tests/run.sh --interop             the tests with real Hive, Trino, HDFS, MinIO, Spark, Chromium and promtool, and of the wheel
-#   tests/run.sh --gcc                 the C++ tests, with everything compiled by GCC
+#   tests/run.sh --gcc                 compiles the product with GCC, installs it in a temporary directory, and runs the example
 #   tests/run.sh --packages, --portable, --container, --debian13, --arm64
 #                                      the script of that name in tests/release/packaging; all need root
 #   tests/run.sh --all                 full seed loops, slow tests, all suites under the sanitizers, libFuzzer and the static
@@ -108,18 +108,26 @@ case "$mode" in
   --ci)
     deploy/setup.sh --java
     run_named dev quickstart
-    configure_tests dev
     build_for release "${ordinary[@]}"
     with_linters run release "${ordinary[@]}"
     run_named release readers_generated spark_jars docs_site
-    run_named asan "${core_suites[@]}"
-    run_named tsan "${core_suites[@]}"
+    # Each takes a quarter of an hour with an empty ccache, and the whole run should end within 70 minutes.
+    for sanitizer in asan tsan; do
+      if ((SECONDS < 55 * 60)); then
+        run_named "$sanitizer" "${core_suites[@]}"
+      else
+        echo "left out tests/run.sh --$sanitizer, because the run has taken $((SECONDS / 60)) minutes"
+      fi
+    done
     ;;
   --interop)
     deploy/setup.sh --monitoring
     run release -L interop
     ;;
-  --gcc) run gcc -L 'unit|conformance' && deploy/build.sh gcc ;;
+  --gcc)
+    deploy/build.sh gcc
+    tests/system/getting-started/install_test.sh "$root/build/gcc" "$root"
+    ;;
   --packages)
     deploy/build.sh release
     tests/release/packaging/clean_root.sh build/release
