@@ -66,7 +66,6 @@ list(TRANSFORM batches APPEND .cc)
 
 add_library(skep_proto STATIC ${batches})
 add_library(skep::proto ALIAS skep_proto)
-skep_generated(skep_proto)
 skep_use_profile(skep_proto product)
 target_link_libraries(skep_proto PUBLIC "$<BUILD_INTERFACE:skep_proto_headers>" protobuf::libprotobuf gRPC::grpc++)
 
@@ -74,7 +73,6 @@ target_link_libraries(skep_proto PUBLIC "$<BUILD_INTERFACE:skep_proto_headers>" 
 if(SKEP_BUILD_TESTS)
   add_library(skep_proto_stubs STATIC test_stubs.cc)
   add_library(skep::proto_stubs ALIAS skep_proto_stubs)
-  skep_generated(skep_proto_stubs)
   skep_use_profile(skep_proto_stubs test)
   target_link_libraries(skep_proto_stubs PUBLIC skep::proto)
 endif()

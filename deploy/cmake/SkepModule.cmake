@@ -92,14 +92,6 @@ function(skep_sources target)
   skep_batch(${target} all ${ARG_SOURCES} EXCLUDE ${ARG_EXCLUDE})
 endfunction()
 
-# Generated code is not ours to check, and instrumented it takes twice as long to compile. ThreadSanitizer
-# needs it instrumented: the linker may take its copies of inline functions, and their atomics, for the whole program.
-function(skep_generated target)
-  if(SKEP_SANITIZE AND NOT SKEP_SANITIZE MATCHES "thread")
-    target_compile_options(${target} PRIVATE -fno-sanitize=all)
-  endif()
-endfunction()
-
 # A test that runs a program of this build, or a script with such programs as arguments. LABELS defaults to "unit". Tests
 # run from the source root, so relative fixture paths work. tests/run.sh builds the REQUIRED_FILES of the suites that it runs.
 #

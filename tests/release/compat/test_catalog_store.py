@@ -6,6 +6,7 @@ Views and statistics are checked through SQL only, so the tests hold wherever th
 import contextlib
 import glob
 import json
+import shutil
 import sqlite3
 import time
 
@@ -294,6 +295,15 @@ class CatalogStoreOfRelease7Test(CatalogStoreOfRelease5Test):
     backup_file = "store/backup/skep.db.20270110T064021.309Z.backup"
     batches = ("20270110T064000.899Z-replaced", "20270110T064001.064Z-replaced", "20270110T064001.452Z-replaced")
 
+    def setUp(self):
+        """A loaded file is known by its real path, so the copy takes the place of the link."""
+        super().setUp()
+        copy = self.home.resolve()
+        self.home.unlink()
+        shutil.copytree(copy, self.home, symlinks=True)
+        self.addCleanup(self.home.symlink_to, copy)
+        self.addCleanup(shutil.rmtree, self.home)
+
     def check_rows(self):
         super().check_rows()
         self.refused("is already loaded into", f"LOAD DATA INPATH '{self.home}/landing/a.txt' INTO TABLE landed")
@@ -308,3 +318,7 @@ class CleanedCatalogStoreOfRelease7Test(CleanedCatalogStoreOfRelease5Test):
         self.ctl("compact", "shop.by_hive2", "--upgrade")
         self.sql("DELETE FROM by_hive2 WHERE id = 2")
         self.assertEqual(self.printed("SELECT * FROM by_hive2"), self.catalog["rows"]["by_hive2"][1:])
+
+    def test_the_base_is_still_known_to_be_sorted(self):
+        self.upgrade()
+        self.assertIn("49% of it is not sorted by zorder(id, n)", self.ctl("explain", "compaction", "shop.sorted"))
