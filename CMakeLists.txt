@@ -1,7 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
-# Skep is developed, tested and shipped with Clang. Set CXX for another compiler.
-if(NOT DEFINED ENV{CXX} AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CMAKE_TOOLCHAIN_FILE})
-  find_program(CMAKE_CXX_COMPILER NAMES clang++ c++)
+# Skep is developed, tested and shipped with Clang. CMAKE_CXX_COMPILER chooses another compiler. So does CXX, except under pip,
+# which always sets it.
+find_program(SKEP_CLANG clang++)
+if(SKEP_CLANG AND (SKBUILD OR NOT DEFINED ENV{CXX}) AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CMAKE_TOOLCHAIN_FILE})
+  set(CMAKE_CXX_COMPILER "${SKEP_CLANG}" CACHE STRING "The C++ compiler")
 endif()
 project(skep VERSION 0.8.0 LANGUAGES CXX DESCRIPTION "Transaction server, metastore and compactor for Hive ACID tables")
 

@@ -51,11 +51,15 @@ build_for() {  # build_for PRESET CTEST-OPTION...: builds the programs that the 
   ((${#files[@]} == 0)) || deploy/build.sh "$1" "${files[@]}"
 }
 
-run() {  # run PRESET CTEST-OPTION...
-  build_for "$@" || return
+run_built() {  # run_built PRESET CTEST-OPTION...
   # One more job than cores, because many tests wait for a daemon.
   ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$(($(nproc) + 1))" "${@:2}" || return
   tests/skipped.sh "build/$1"
+}
+
+run() {  # run PRESET CTEST-OPTION...
+  build_for "$@"
+  run_built "$@"
 }
 
 run_named() {  # run_named PRESET SUITE...
@@ -68,11 +72,12 @@ run_named() {  # run_named PRESET SUITE...
   run "$1" -R "$(any_of "${@:2}")"
 }
 
-with_linters() {  # with_linters COMMAND...: they use the time that the tests spend waiting
+run_with_linters() {  # run_with_linters PRESET: they use the time that the tests spend waiting
   local lint failed=0
-  nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
+  build_for "$1" "${ordinary[@]}"
+  SKEP_BUILD_DIR="build/$1" nice -n 19 tests/lint.sh >build/lint.log 2>&1 &
   lint=$!
-  "$@" || failed=1
+  run_built "$1" "${ordinary[@]}" || failed=1
   wait "$lint" || failed=1
   cat build/lint.log
   return "$failed"
@@ -99,17 +104,13 @@ case "$mode" in
     fi
     ;;
   --changed) run_changed "${1:-HEAD}" ;;
-  --full)
-    build_for dev "${ordinary[@]}"
-    with_linters run dev "${ordinary[@]}"
-    ;;
+  --full) run_with_linters dev ;;
   --release) if (($#)); then run_named release "$@"; else run release "${ordinary[@]}"; fi ;;
   --asan | --tsan) run_named "${mode#--}" "${@:-${core_suites[@]}}" ;;
   --ci)
     deploy/setup.sh --java
     run_named dev quickstart
-    build_for release "${ordinary[@]}"
-    with_linters run release "${ordinary[@]}"
+    run_with_linters release
     run_named release readers_generated spark_jars docs_site
     # Each takes a quarter of an hour with an empty ccache, and the whole run should end within 70 minutes.
     for sanitizer in asan tsan; do

@@ -30,7 +30,7 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT SKEP_SANITIZE AND NOT SKEP_UNIT
     target_compile_definitions(fuzz_${name} PRIVATE SKEP_FUZZ_ENTRY=Fuzz${entry})
     target_compile_options(fuzz_${name} PRIVATE ${instrumented})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer,address,undefined)
-    target_link_libraries(fuzz_${name} PRIVATE skep::meta)
+    target_link_libraries(fuzz_${name} PRIVATE skep_options skep::meta)
     add_test(NAME fuzz_${name}
              COMMAND fuzz_${name} -runs=20000 -max_len=4096 "${CMAKE_CURRENT_BINARY_DIR}/${name}"
                      "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")

@@ -121,7 +121,8 @@ maven_fetch() {  # maven_fetch DIRECTORY GROUP:ARTIFACT:VERSION...: the jars and
 
 maven_dependency() {  # maven_dependency GOAL OPTION...
   # Maven does not lock its local repository.
-  locked "$(dirname "$cache")/maven.lock" mvn --quiet --batch-mode --strict-checksums "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" "${@:2}" >&2
+  locked "$(dirname "$cache")/maven.lock" mvn --quiet --batch-mode --strict-checksums \
+    "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" "${@:2}" >&2
 }
 
 # A pid file can outlive its process, so the process must prove that it is ours.
