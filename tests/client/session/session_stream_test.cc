@@ -429,13 +429,13 @@ TEST(SessionStream, ALockThatIsNotGrantedInTimeLeavesTheQueue) {
 TEST(SessionStream, AGrantWhileTheStreamIsDownIsNotLost) {
   for (const Trouble what : {Trouble::kBreakBefore, Trouble::kSilence}) {
     SCOPED_TRACE(static_cast<int>(what));
+    bool now = false;  // outlives the transactions, whose aborts send messages
     StreamWorld world;
     world.CreateTable("orders");
     auto session = world.NewSession();
     auto holder = session->Begin({.lease = seconds(60)});
     auto waiter = session->Begin({.lease = seconds(6)});
     ASSERT_THAT((*holder)->Lock({{"sales", "orders", "", LockMode::kExclusive}}), IsOk());
-    bool now = false;
     world.trouble = [&](bool up) {
       return !up && std::exchange(now, false) ? what : Trouble::kNone;
     };

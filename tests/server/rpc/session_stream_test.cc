@@ -41,7 +41,8 @@ class SessionStreamTest : public RpcFixture {
 
   std::unique_ptr<Client> Connect(int64_t epoch = 1, bool resume = false, int64_t seen = 0) {
     auto client = std::make_unique<Client>();
-    client->context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(30));
+    // Under a sanitizer, filling the stream takes half a minute.
+    client->context.set_deadline(std::chrono::system_clock::now() + std::chrono::minutes(5));
     client->stream = sessions_->Session(&client->context);
     v1::SessionRequest hello;
     hello.mutable_hello()->set_session_id("0123456789abcdef");
