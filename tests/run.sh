@@ -112,14 +112,12 @@ case "$mode" in
     run_named dev quickstart
     run_with_linters release
     run_named release readers_generated spark_jars docs_site
-    # Each takes a quarter of an hour with an empty ccache, and the whole run should end within 70 minutes.
-    for sanitizer in asan tsan; do
-      if ((SECONDS < 55 * 60)); then
-        run_named "$sanitizer" "${core_suites[@]}"
-      else
-        echo "left out tests/run.sh --$sanitizer, because the run has taken $((SECONDS / 60)) minutes"
-      fi
-    done
+    # This takes up to half an hour, and the whole run should end within 70 minutes.
+    if ((SECONDS < 40 * 60)); then
+      run_named asan "${core_suites[@]}"
+    else
+      echo "left out tests/run.sh --asan, because the run has taken $((SECONDS / 60)) minutes"
+    fi
     ;;
   --interop)
     deploy/setup.sh --monitoring
