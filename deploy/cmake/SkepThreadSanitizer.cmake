@@ -8,7 +8,7 @@ add_compile_definitions(_GLIBCXX_TSAN=1)
 # Shows the sanitizer what Abseil's mutex synchronises: see tests/support/testing/tsan_sync.cc. Linked into every target that
 # is defined after this.
 add_library(skep_tsan_sync STATIC "${CMAKE_SOURCE_DIR}/tests/support/testing/tsan_sync.cc")
-target_link_libraries(skep_tsan_sync PUBLIC absl::synchronization)
+target_link_libraries(skep_tsan_sync PUBLIC absl::synchronization gRPC::grpc++)
 # The linker also wraps references from shared libraries, and rejects those to a hidden symbol.
 set_target_properties(skep_tsan_sync PROPERTIES CXX_VISIBILITY_PRESET default)
 link_libraries("$<BUILD_INTERFACE:skep_tsan_sync>")
