@@ -30,8 +30,9 @@ if(NOT SKEP_SANITIZE)
            NEEDS skepd skepctl LABELS e2e TIMEOUT 600)
 endif()
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/dev")
-  add_test(NAME quickstart COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/getting-started/quickstart_test.sh" "${CMAKE_SOURCE_DIR}")
-  set_tests_properties(quickstart PROPERTIES LABELS e2e TIMEOUT 900 RUN_SERIAL ON)
+  skep_suite(quickstart COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/getting-started/quickstart_test.sh" "${CMAKE_SOURCE_DIR}"
+             NEEDS skepd skepctl LABELS e2e)
+  set_tests_properties(quickstart PROPERTIES RUN_SERIAL ON)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   skep_test(interop_test SOURCES compaction/hive_reads_test.cc ../storage/compact/hive_tables.cc
